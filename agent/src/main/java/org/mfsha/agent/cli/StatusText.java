@@ -252,6 +252,7 @@ public final class StatusText {
                     + ", resolved creates: " + recovery.resolvedCreates());
             recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
             recovery.appends().ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + line)));
+            recovery.resends().ifPresent(resends -> resends.warnings().forEach(line -> lines.add("  " + line)));
         });
         takeover.warning().ifPresent(line -> lines.add("  " + line));
         lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));

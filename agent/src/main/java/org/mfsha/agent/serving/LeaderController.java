@@ -241,6 +241,8 @@ public final class LeaderController {
                     result.inherited(),
                     carriedOver,
                     complete,
+                    adoption.map(Adoption.Result::drained)
+                            .orElseGet(() -> request.areAllChangesAnswered(cluster.history()::of)),
                     () -> launcher.allowReplication(replicaDir),
                     () -> launcher.allowClients(replicaDir),
                     master::reload);

@@ -6,9 +6,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.serving.proxy.Recovery;
@@ -102,6 +104,22 @@ public record TakeoverRequest(
 
     EpochRecord.Reason reason() {
         return lineage.latestLogStart().orElseThrow().reason();
+    }
+
+    /**
+     * Returns whether the previous leader has sent the replies to all changes. A switchover does so only for that
+     * leader's own changes. Those of its predecessor may be resent until its recovery has completed.
+     *
+     * @param history returns the takeover that started an epoch
+     */
+    boolean areAllChangesAnswered(LongFunction<Optional<TakeoverRecord>> history) {
+        return reason() == EpochRecord.Reason.SWITCHOVER
+                && lineage.beforeLatestLog()
+                        .latestLogStart()
+                        .flatMap(start -> history.apply(start.epoch()))
+                        .flatMap(TakeoverRecord::recovery)
+                        .filter(RecoveryRecord::completed)
+                        .isPresent();
     }
 
     /** Returns the last known state of the previous leader, for the recovery. */

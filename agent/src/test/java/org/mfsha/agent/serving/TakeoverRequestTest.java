@@ -11,6 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cli.StatusText;
+import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.TakeoverRecords;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
@@ -55,6 +58,22 @@ final class TakeoverRequestTest {
                 .lostTail(reported, Duration.ofSeconds(ageSeconds), Duration.ofSeconds(1));
 
         assertThat(lost).as(name).isEqualTo(new LostTail(reason != Reason.SWITCHOVER, expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SWITCHOVER, true, true", "SWITCHOVER, false, false", "MASTER_LOST, true, false"})
+    void onlySwitchoverAfterCompletedRecoveryHasAnsweredAllChanges(Reason reason, boolean recovered, boolean expected) {
+        var lineage = new Lineage(List.of(
+                new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
+                new EpochRecord(6, new NodeId("a"), EpochRecord.SAME_LOG, Reason.EPOCH_BUMP),
+                new EpochRecord(7, new NodeId("b"), 200, reason)));
+        var recovery = recovered ? StatusExamples.recovered(Optional.empty()) : StatusExamples.registering(1);
+        var previous = TakeoverRecords.of(5, "a", Optional.empty(), "lease-lost", true)
+                .withRecovery(Optional.of(RecoveryRecord.of(recovery)));
+
+        assertThat(new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
+                        .areAllChangesAnswered(epoch -> Optional.of(previous).filter(_ -> epoch == 5)))
+                .isEqualTo(expected);
     }
 
     @Test

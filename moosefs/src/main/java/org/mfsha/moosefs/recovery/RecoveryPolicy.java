@@ -17,8 +17,9 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly
- * one reply, and is repeated only after the master has refused it, or by {@link SnapshotReads}.
+ * corrected, and {@link ResentRequests} the requests that fail. Everything else passes unchanged. A delayed request
+ * never delays another one. Each request gets exactly one reply, and is repeated only after the master has refused it,
+ * or by {@link SnapshotReads}.
  *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes true it
  * stops accepting connections and calls {@link #startHandover}. Not thread-safe.
@@ -32,6 +33,7 @@ public final class RecoveryPolicy {
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
     private final ResentCreates resentCreates;
+    private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites = new BufferedWrites();
     private final Set<Client> clients = new LinkedHashSet<>();
@@ -54,6 +56,7 @@ public final class RecoveryPolicy {
         this.fullSpeedUntil = now;
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
+        this.resent = new ResentRequests(inherited.changes(), sessions, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.resentCreates = new ResentCreates(inherited, sessions);
@@ -63,6 +66,16 @@ public final class RecoveryPolicy {
     /** Records that the master has all append reservations of these sessions, so that no append waits for them. */
     public void reservationsCarriedOver(Set<Long> ofSessions) {
         scheduler.reservationsCarriedOver(ofSessions);
+    }
+
+    /** Records that the previous master sent the replies to all changes in the changelog before it stopped. */
+    public void repliesDelivered() {
+        resent.repliesDelivered();
+    }
+
+    /** Returns what {@link ResentRequests} has failed, or could not cover, so far. */
+    public ResendReport resendReport(long now) {
+        return resent.report(now);
     }
 
     /** Returns the appends that timeouts have put at risk so far. */
@@ -80,6 +93,7 @@ public final class RecoveryPolicy {
     /** Removes a connection and its requests. Its session keeps its chunk locks, as it does in the master. */
     public void close(Client client, long now) {
         clients.remove(client);
+        resent.closed(client);
         long session = client.session();
         if (client.isRegistered()
                 && sessions.isConnected(session)
@@ -106,6 +120,11 @@ public final class RecoveryPolicy {
                 client.endpoint.toMaster(packet);
             }
         } else if (!client.isHandedOver()) {
+            Optional<Packet> refusal = resent.refusal(client, packet, now);
+            if (refusal.isPresent()) {
+                client.endpoint.toClient(refusal.get());
+                return;
+            }
             Request request = interpret(client, packet, now);
             track(request, now);
             noteArrival(request);
@@ -227,7 +246,12 @@ public final class RecoveryPolicy {
     }
 
     private boolean awaitsResends(long now) {
-        return inherited.sessions().stream().anyMatch(session -> sessions.isPending(session, now));
+        return awaitedSessions().anyMatch(session -> sessions.isPending(session, now));
+    }
+
+    private Stream<Long> awaitedSessions() {
+        return Stream.concat(inherited.sessions().stream(), resent.senders().stream())
+                .distinct();
     }
 
     /**
@@ -236,7 +260,7 @@ public final class RecoveryPolicy {
      */
     public Duration unresolvedOutage(long now) {
         Stream<Long> resending = Stream.concat(
-                inherited.sessions().stream().filter(session -> sessions.isPending(session, now)),
+                awaitedSessions().filter(session -> sessions.isPending(session, now)),
                 clients.stream().filter(RecoveryPolicy::hasResentWrite).map(Client::session));
         return Duration.ofNanos(resending
                 .mapToLong(session -> sessions.backoff(session, now))
@@ -253,7 +277,7 @@ public final class RecoveryPolicy {
         if (handingOver) {
             return clients.stream().flatMap(client -> client.describeInFlight(now));
         }
-        Stream<String> absent = inherited.sessions().stream()
+        Stream<String> absent = awaitedSessions()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
         return Stream.of(absent, inheritedLocks.describe(now), bufferedWrites.describe(), chunkRepair.describe())
@@ -300,9 +324,10 @@ public final class RecoveryPolicy {
         client.endpoint.toClient(reply);
         registeredTotal += client.isRegistered() ? 1 : 0;
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
-        if (reconnected || (client.isRegistered() && inherited.sessions().contains(client.session()))) {
+        if (reconnected || (client.isRegistered() && awaitedSessions().anyMatch(id -> id == client.session()))) {
             client.resumed = true;
             sessions.reconnected(client.session(), now);
+            resent.reconnected(client, now);
             if (client.isSupportedVersion()) {
                 missedInvalidations.of(client.session()).forEach(client.endpoint::toClient);
             }

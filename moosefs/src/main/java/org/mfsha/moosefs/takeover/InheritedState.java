@@ -77,6 +77,7 @@ public final class InheritedState {
     private final Set<Long> sessions;
     private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
+    private final RecentChanges changes;
 
     /**
      * Copies the collections.
@@ -92,11 +93,32 @@ public final class InheritedState {
             Set<Long> sessions,
             OpenFiles openFiles,
             Map<Creation, Long> creations) {
+        this(writes, recentWrites, sessions, openFiles, creations, RecentChanges.NONE);
+    }
+
+    private InheritedState(
+            List<OpenWrite> writes,
+            List<RecentWrite> recentWrites,
+            Set<Long> sessions,
+            OpenFiles openFiles,
+            Map<Creation, Long> creations,
+            RecentChanges changes) {
+        this.changes = changes;
         this.writes = List.copyOf(writes);
         this.sessions = Set.copyOf(sessions);
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
+    }
+
+    /** Returns a copy with these {@link #changes}. */
+    public InheritedState with(RecentChanges recent) {
+        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, recent);
+    }
+
+    /** Returns the last changes that must not be executed again. */
+    public RecentChanges changes() {
+        return changes;
     }
 
     /** Returns the unfinished writes, oldest first. */

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -160,6 +161,18 @@ final class SessionTracker implements Tracker {
     /** Returns whether the session is known to have mounted this directory. */
     boolean isRoot(long session, long inode) {
         return rootOf(session) == inode;
+    }
+
+    /** Returns the directory that each session has mounted, where that is known. */
+    Map<Long, Long> roots() {
+        return sessions.keySet().stream()
+                .filter(id -> rootOf(id) != UNKNOWN_ROOT)
+                .collect(Collectors.toMap(id -> id, this::rootOf));
+    }
+
+    /** Returns whether all sessions are tracked. */
+    boolean isComplete() {
+        return complete;
     }
 
     private long rootOf(long id) {

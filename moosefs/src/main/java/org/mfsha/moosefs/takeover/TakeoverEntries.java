@@ -56,6 +56,7 @@ public final class TakeoverEntries implements AutoCloseable {
     private final FreeInodeTracker freeInodes;
     private final RealSizeTracker realSizes;
     private final RecentCreations creations = new RecentCreations();
+    private final RecentChangeTracker changes = new RecentChangeTracker();
     private final List<Tracker> trackers;
     private final TolerantReader reader = new TolerantReader();
     private long nextVersion;
@@ -69,7 +70,8 @@ public final class TakeoverEntries implements AutoCloseable {
         this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
         this.realSizes = RealSizeTracker.from(checkpoint, reader);
         this.emptyChunks = new EmptyChunkTracker(nextChunkId::isUnassigned); // Must see an entry before nextChunkId.
-        this.trackers = List.of(sessions, locks, emptyChunks, nextChunkId, mounts, freeInodes, realSizes, creations);
+        this.trackers =
+                List.of(sessions, locks, emptyChunks, nextChunkId, mounts, freeInodes, realSizes, creations, changes);
         this.nextVersion = checkpoint.version();
     }
 
@@ -269,6 +271,7 @@ public final class TakeoverEntries implements AutoCloseable {
                                 < ABANDONED_AFTER_SECONDS)
                 .collect(Collectors.toUnmodifiableSet());
         return new InheritedState(
-                writes, recent, awaited, exact ? open::isOpen : (_, _) -> true, creations.inodes(sessions));
+                        writes, recent, awaited, exact ? open::isOpen : (_, _) -> true, creations.inodes(sessions))
+                .with(changes.changes(sessions));
     }
 }

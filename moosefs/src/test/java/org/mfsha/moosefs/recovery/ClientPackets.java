@@ -75,6 +75,25 @@ final class ClientPackets {
         return packet(406, credentials(named(id, name)));
     }
 
+    /** Builds a request that starts with a directory and a name, such as UNLINK. */
+    static Packet onName(int type, int id, String name) {
+        return packet(type, credentials(named(id, name)));
+    }
+
+    /** Builds a LINK or SNAPSHOT. */
+    static Packet onSourceAndName(int type, int id, int source, String name) {
+        return packet(type, credentials(withName(buffer().putInt(id).putInt(source), name)));
+    }
+
+    static Packet rename(int id, String source, String target, int mode) {
+        return packet(424, credentials(withName(named(id, source), target)).put((byte) mode));
+    }
+
+    static Packet appendChunks(int id, int target, int source, boolean withSlice) {
+        ByteBuffer payload = buffer().putInt(id).put(new byte[withSlice ? 1 : 0]);
+        return packet(438, credentials(payload.putInt(target).putInt(source).put(new byte[withSlice ? 8 : 0])));
+    }
+
     static Packet flock(int id, int command) {
         return packet(492, buffer().putInt(id).putInt(5).putInt(77).putLong(88).put((byte) command));
     }
@@ -143,7 +162,11 @@ final class ClientPackets {
     }
 
     private static ByteBuffer named(int id, String name) {
-        return buffer().putInt(id).putInt(1).put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII));
+        return withName(buffer().putInt(id), name);
+    }
+
+    private static ByteBuffer withName(ByteBuffer payload, String name) {
+        return payload.putInt(1).put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII));
     }
 
     private static ByteBuffer credentials(ByteBuffer payload) {

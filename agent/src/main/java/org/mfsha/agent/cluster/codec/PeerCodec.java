@@ -26,6 +26,7 @@ import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
@@ -302,34 +303,62 @@ public final class PeerCodec {
             AppendOutcome appends = status.appends().get();
             out.writeBoolean(appends.preserved());
             out.writeInt(appends.fileCount());
-            out.writeByte(appends.files().size());
-            for (String file : appends.files()) {
-                out.writeUTF(truncate(file));
-            }
-            out.writeByte(appends.absentSessions().size());
-            for (long session : appends.absentSessions()) {
-                out.writeInt((int) session);
-            }
+            writeTexts(out, appends.files());
+            writeSessions(out, appends.absentSessions());
         }
         out.writeUTF(truncate(status.waitingFor().orElse("")));
         out.writeBoolean(status.paced());
+        if (status.resends().isPresent()) {
+            ResendOutcome resends = status.resends().get();
+            out.writeBoolean(true);
+            out.writeInt(resends.failedCount());
+            writeTexts(out, resends.failed());
+            writeSessions(out, resends.absentSessions());
+        }
     }
 
     private static Optional<AppendOutcome> readAppends(DataInputStream in) throws IOException {
         if (!in.readBoolean()) {
             return Optional.empty();
         }
-        boolean preserved = in.readBoolean();
-        int fileCount = in.readInt();
-        List<String> files = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            files.add(in.readUTF());
+        return Optional.of(new AppendOutcome(in.readBoolean(), in.readInt(), readTexts(in), readSessions(in)));
+    }
+
+    /** The message of release 0.1.0 ends before this field. */
+    private static Optional<ResendOutcome> readResends(DataInputStream in) throws IOException {
+        return in.read() > 0
+                ? Optional.of(new ResendOutcome(in.readInt(), readTexts(in), readSessions(in)))
+                : Optional.empty();
+    }
+
+    private static void writeTexts(DataOutputStream out, List<String> texts) throws IOException {
+        out.writeByte(texts.size());
+        for (String text : texts) {
+            out.writeUTF(truncate(text));
         }
+    }
+
+    private static List<String> readTexts(DataInputStream in) throws IOException {
+        List<String> texts = new ArrayList<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            texts.add(in.readUTF());
+        }
+        return texts;
+    }
+
+    private static void writeSessions(DataOutputStream out, List<Long> sessions) throws IOException {
+        out.writeByte(sessions.size());
+        for (long session : sessions) {
+            out.writeInt((int) session);
+        }
+    }
+
+    private static List<Long> readSessions(DataInputStream in) throws IOException {
         List<Long> sessions = new ArrayList<>();
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
             sessions.add(Integer.toUnsignedLong(in.readInt()));
         }
-        return Optional.of(new AppendOutcome(preserved, fileCount, files, sessions));
+        return sessions;
     }
 
     private static RecoveryStatus readRecovery(DataInputStream in) throws IOException {
@@ -351,7 +380,8 @@ public final class PeerCodec {
                 Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()),
                 readAppends(in),
                 Optional.of(in.readUTF()).filter(event -> !event.isEmpty()),
-                in.readBoolean());
+                in.readBoolean(),
+                readResends(in));
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {

@@ -21,7 +21,8 @@ public record RecoveryRecord(
         long delayedRequestsTotal,
         int resolvedCreates,
         Optional<String> proxyFailure,
-        Optional<AppendOutcome> appends) {
+        Optional<AppendOutcome> appends,
+        Optional<ResendOutcome> resends) {
     /** Creates the record from the last known status of a recovery. */
     public static RecoveryRecord of(RecoveryStatus last) {
         return new RecoveryRecord(
@@ -34,6 +35,7 @@ public record RecoveryRecord(
                 last.delayedRequestsTotal(),
                 last.resolvedCreates(),
                 last.proxyFailure(),
-                last.appends());
+                last.appends(),
+                last.resends());
     }
 }

@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param appends the effect on appends so far; empty if the leader does not report it
  * @param waitingFor an event without which the recovery cannot end; completes the phrase "waiting for ..."
  * @param paced whether chunk registration is being slowed down so that clients are served first
+ * @param resends the possibly resent requests that failed or were not covered; empty if there are none
  */
 public record RecoveryStatus(
         boolean active,
@@ -40,7 +41,8 @@ public record RecoveryStatus(
         Optional<String> proxyFailure,
         Optional<AppendOutcome> appends,
         Optional<String> waitingFor,
-        boolean paced) {
+        boolean paced,
+        Optional<ResendOutcome> resends) {
     /** The phases of a recovery, in order. */
     public enum Phase {
         /** Chunkservers are reconnecting and registering their chunks. */

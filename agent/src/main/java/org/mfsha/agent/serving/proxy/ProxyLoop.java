@@ -33,6 +33,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.recovery.ResendReport;
 
 /**
  * Relays all connections of the recovery proxy on one thread, from the takeover until the last client has been handed
@@ -106,6 +107,7 @@ final class ProxyLoop {
     private volatile Counters counters = Counters.NONE;
     private volatile Duration unresolvedOutage;
     private volatile AppendRisks appendRisks = AppendRisks.NONE;
+    private volatile ResendReport resends = ResendReport.NONE;
     private final List<InetAddress> probedClients = new CopyOnWriteArrayList<>();
     private volatile Optional<IOException> pathFailure = Optional.empty();
     private volatile long pathWorkedAt;
@@ -222,6 +224,10 @@ final class ProxyLoop {
 
     AppendRisks appendRisks() {
         return appendRisks;
+    }
+
+    ResendReport resends() {
+        return resends;
     }
 
     Counters counters() {
@@ -493,7 +499,16 @@ final class ProxyLoop {
     }
 
     private void publish() {
-        appendRisks = policy.appendRisks(suspendedAt.orElseGet(BootClock::nanos));
+        long now = suspendedAt.orElseGet(BootClock::nanos);
+        appendRisks = policy.appendRisks(now);
+        int logged = resends.failed().size();
+        resends = policy.resendReport(now);
+        resends.failed().stream()
+                .skip(logged)
+                .forEach(request -> LOG.log(
+                        Level.WARNING,
+                        "a request failed with EIO because it may have been executed already; check its result: {0}",
+                        request.summary() + " (" + request.details() + ")"));
         counters = new Counters(
                 handingOver,
                 (int) connections.stream()

@@ -27,6 +27,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
+import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
@@ -39,6 +40,7 @@ import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.recovery.RegistrationPacer;
+import org.mfsha.moosefs.recovery.ResendReport;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -200,6 +202,7 @@ public final class Recovery implements AutoCloseable {
      *
      * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
+     * @param answered whether the previous master sent the replies to all changes in the changelog
      * @param replication enables chunk replication
      * @param clientPort moves mfsmaster to the client port
      * @param reload makes mfsmaster apply either change
@@ -208,6 +211,7 @@ public final class Recovery implements AutoCloseable {
             InheritedState inherited,
             Set<Long> carriedOver,
             boolean complete,
+            boolean answered,
             Reconfiguration replication,
             Reconfiguration clientPort,
             Runnable reload) {
@@ -219,6 +223,9 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
+        if (answered) {
+            policy.repliesDelivered();
+        }
         deletions.startServing(now);
         var verifier = new DeletionVerifier(
                 virtualIp, deletions, new DeletionCheck(expectation.replicationTimeout(), now), closed);
@@ -387,7 +394,17 @@ public final class Recovery implements AutoCloseable {
                         .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
                         .or(current.move()::waitingFor)
                         .filter(_ -> total.isEmpty()),
-                pacing.turn().isPresent());
+                pacing.turn().isPresent(),
+                current.loop().map(ProxyLoop::resends).flatMap(Recovery::resendOutcome));
+    }
+
+    private static Optional<ResendOutcome> resendOutcome(ResendReport report) {
+        // No file names, because the status is served without authentication.
+        List<String> failed =
+                report.failed().stream().map(ResendReport.Failure::summary).toList();
+        return report.equals(ResendReport.NONE)
+                ? Optional.empty()
+                : Optional.of(new ResendOutcome(failed.size(), failed, report.absentSessions()));
     }
 
     /**

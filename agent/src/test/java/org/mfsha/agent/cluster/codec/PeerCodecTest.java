@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
@@ -74,12 +75,30 @@ final class PeerCodecTest {
         var appends = new AppendOutcome(
                 false,
                 99,
-                Stream.generate(() -> "x".repeat(999)).limit(99).toList(),
+                Stream.generate(() -> "inode 4294967295").limit(99).toList(),
                 LongStream.range(0, 99).boxed().toList());
+        var resends = new ResendOutcome(
+                99, Stream.generate(() -> "x".repeat(60)).limit(99).toList(), appends.absentSessions());
         var report = new PeerMessage.RecoveryReport(
-                1, StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends)));
+                1,
+                StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends), Optional.of(resends)));
+        int longestWaitingFor = 225;
 
-        assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
+        assertThat(PeerCodec.encode(report))
+                .hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES - longestWaitingFor);
+    }
+
+    @Test
+    void recoveryReportAppendsResentRequestsToMessageOfFirstRelease() throws IOException {
+        var resends = new ResendOutcome(5, List.of("exchange in inode 5 by session 3"), List.of(7L));
+        var report = new PeerMessage.RecoveryReport(
+                1, StatusExamples.recovered(Optional.empty(), Optional.empty(), Optional.of(resends)));
+        byte[] bytes = PeerCodec.encode(report);
+
+        assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
+        assertThat(bytes)
+                .startsWith(PeerCodec.encode(
+                        new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.empty()))));
     }
 
     @Test

@@ -86,7 +86,8 @@ public final class StatusExamples {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of("chunkservers to register their chunks"),
-                true);
+                true,
+                Optional.empty());
     }
 
     /** Returns a recovery that completed after 31 s. */
@@ -96,6 +97,12 @@ public final class StatusExamples {
 
     /** Returns a recovery that completed after 31 s, with its effect on appends. */
     public static RecoveryStatus recovered(Optional<String> proxyFailure, Optional<AppendOutcome> appends) {
+        return recovered(proxyFailure, appends, Optional.empty());
+    }
+
+    /** Returns a recovery that completed after 31 s, with its effect on appends and on resent requests. */
+    public static RecoveryStatus recovered(
+            Optional<String> proxyFailure, Optional<AppendOutcome> appends, Optional<ResendOutcome> resends) {
         return new RecoveryStatus(
                 false,
                 RecoveryStatus.Phase.COMPLETE,
@@ -114,6 +121,7 @@ public final class StatusExamples {
                 proxyFailure,
                 appends,
                 Optional.empty(),
-                false);
+                false,
+                resends);
     }
 }

@@ -164,6 +164,15 @@ final class StatusTest {
     }
 
     @Test
+    void historyNamesFailedResentRequestsAndAbsentSessions() {
+        var resends = new ResendOutcome(3, List.of("exchange in inode 5 by session 3"), List.of(7L));
+        RecoveryStatus recovery = StatusExamples.recovered(Optional.empty(), Optional.empty(), Optional.of(resends));
+
+        assertThat(StatusText.render(TAKEOVER.withRecovery(Optional.of(RecoveryRecord.of(recovery)))))
+                .contains("may have taken effect: exchange in inode 5 by session 3", "and 2 more", "sessions [7]");
+    }
+
+    @Test
     void pauseRoundTripsThroughJson() {
         Status status = paused(PauseView.Phase.PAUSED);
         assertThat(roundTrip(status)).isEqualTo(status);

@@ -1,0 +1,36 @@
+package org.mfsha.agent.cluster.status;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The requests that clients may have resent after a takeover, and that must not be executed twice. Immutable.
+ *
+ * @param failedCount the number of possibly resent requests that the proxy failed with {@code EIO}, up to 1,000
+ * @param failed the first of these requests; the leader's log lists all, with their file names
+ * @param absentSessions the first MooseFS sessions that may have such a request, but did not reconnect in time
+ */
+public record ResendOutcome(int failedCount, List<String> failed, List<Long> absentSessions) {
+    private static final int MAX_REQUESTS = 4;
+    private static final int MAX_SESSIONS = 8;
+
+    /** Shortens the lists, so that they fit into a datagram. */
+    public ResendOutcome {
+        failed = failed.stream().limit(MAX_REQUESTS).toList();
+        absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
+    }
+
+    /** Returns the lines for the operator. */
+    public List<String> warnings() {
+        List<String> lines = new ArrayList<>();
+        failed.forEach(request -> lines.add("failed with EIO, but may have taken effect: " + request));
+        if (failedCount > failed.size()) {
+            lines.add("and " + (failedCount - failed.size()) + " more such requests in the new leader's log");
+        }
+        if (!absentSessions.isEmpty()) {
+            lines.add("sessions " + absentSessions
+                    + " did not reconnect in time; if they return, they may repeat an exchange or mfsappendchunks");
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,278 @@
+package org.mfsha.lab.regression;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.mfsha.linux.NativeFunction.INT;
+import static org.mfsha.linux.NativeFunction.POINTER;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.NativeFunction;
+
+/** Tests that a request whose reply was lost with the leader does no silent damage when the mount resends it. */
+@Tag("long")
+class ResentRequestsLabTest extends TwoMountsTests {
+    private static final NativeFunction RENAMEAT2 =
+            NativeFunction.bind("renameat2", INT, INT, POINTER, INT, POINTER, INT);
+    private static final int AT_FDCWD = -100;
+    private static final int RENAME_EXCHANGE = 2;
+    private static final int EIO = 5;
+    private static final String UNLINK_REPLY = "421";
+    private static final String RENAME_REPLY = "425";
+
+    /** The notification of the new length can precede the reply in its TCP segment. */
+    private static final String APPEND_REPLY = "{ 439, 703 }";
+
+    private static final int JOBS = 8;
+    private static final int HOST_LOSSES = 20;
+
+    @Test
+    void exchangeWhoseReplyWasLostFailsAndIsNotUndone() throws Exception {
+        assumeExchange();
+        Path pair = createPair(first);
+        awaitLongChangelog();
+
+        Future<Boolean> exchanged = loseReply(RENAME_REPLY, "|MOVE(", () -> exchange(pair));
+        loseLeader();
+
+        assertThat(result(exchanged)).isFalse();
+        assertThat(isExchanged(second.resolve(pair.getFileName()))).isTrue();
+        assertHistoryNames("exchange in inode " + Files.getAttribute(pair, "unix:ino"));
+    }
+
+    @Test
+    @Tag("moosefs")
+    void appendOfChunksWhoseReplyWasLostFailsAndIsNotRepeated() throws Exception {
+        Path source = Files.writeString(first.resolve("source"), "data");
+        Path target = Files.createFile(first.resolve("target"));
+        awaitLongChangelog();
+
+        // Not through Cluster.on, which would block all other commands of the lab.
+        var command = new ProcessBuilder(cluster.lab()
+                .host("client1")
+                .namespace()
+                .inside(List.of("mfsappendchunks", target.toString(), source.toString())));
+        Future<Integer> tool =
+                loseReply(APPEND_REPLY, "|APPEND(", () -> command.start().waitFor());
+        loseLeader();
+
+        assertThat(result(tool)).isNotZero();
+        assertThat(second.resolve("target")).hasSize(4).hasContent("data");
+        assertHistoryNames("mfsappendchunks to inode " + Files.getAttribute(target, "unix:ino"));
+    }
+
+    @Test
+    @Tag("moosefs")
+    void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount() throws Exception {
+        Path lock = Files.createFile(first.resolve("lock, 100%"));
+        Future<Boolean> removed = loseReply(UNLINK_REPLY, "|UNLINK(", () -> Files.deleteIfExists(lock));
+        Path next = Files.createFile(second.resolve(lock.getFileName()));
+        loseLeader();
+
+        assertThatThrownBy(() -> result(removed)).hasMessageContaining("Input/output error");
+        assertThat(next).exists();
+        assertHistoryNames("removal in inode 1");
+    }
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void hostLossesUndoNoExchangeSilently() throws Exception {
+        assumeExchange();
+        for (int loss = 0; loss < HOST_LOSSES; loss++) {
+            resetSharedCluster();
+            List<Integer> errors = exchangeDuring(this::loseLeader);
+            assertThat(errors).as("errors of each job in host loss %d", loss).allMatch(count -> count <= 1);
+        }
+    }
+
+    @Test
+    void switchoverFailsNoExchange() throws Exception {
+        assumeExchange();
+        assertThat(exchangeDuring(() -> {
+                    cluster.lab().switchover(Optional.of(standby));
+                    return cluster.awaitLeaderAbove(epoch);
+                }))
+                .containsOnly(0);
+    }
+
+    /** Runs exchange loops during an event, checks what they have stored, and returns the errors of each. */
+    private List<Integer> exchangeDuring(Callable<?> event) throws Exception {
+        awaitSteadyState();
+        List<ExchangeLoop> jobs = new ArrayList<>();
+        try {
+            for (int i = 0; i < JOBS; i++) {
+                jobs.add(new ExchangeLoop(createPair(i % 2 == 0 ? first : second)));
+            }
+            awaitProgress(jobs);
+            event.call();
+            awaitProgress(jobs);
+            awaitRecovery(); // Includes the handover.
+            awaitProgress(jobs);
+        } finally {
+            jobs.forEach(job -> job.stopped = true);
+        }
+        for (ExchangeLoop job : jobs) {
+            boolean expected = result(job.task);
+            Path otherMount = job.pair.startsWith(first) ? second : first;
+            assertThat(isExchanged(otherMount.resolve(job.pair.getFileName())))
+                    .as("whether %s is exchanged after %s calls and %s errors", job.pair, job.calls, job.errors)
+                    .isEqualTo(expected);
+        }
+        return jobs.stream().map(job -> job.errors.get()).toList();
+    }
+
+    /** Trusts every success, and reads the state only after an error. Its result is the state that it expects. */
+    private static final class ExchangeLoop {
+        final Path pair;
+        final AtomicInteger calls = new AtomicInteger();
+        final AtomicInteger errors = new AtomicInteger();
+        final Future<Boolean> task;
+        volatile boolean stopped;
+
+        ExchangeLoop(Path pair) {
+            this.pair = pair;
+            this.task = inBackground(this::run);
+        }
+
+        private boolean run() throws IOException {
+            boolean exchanged = false;
+            while (!stopped) {
+                if (exchange(pair)) {
+                    exchanged = !exchanged;
+                } else {
+                    errors.incrementAndGet();
+                    exchanged = isExchanged(pair);
+                }
+                calls.incrementAndGet();
+            }
+            return exchanged;
+        }
+    }
+
+    private static void awaitProgress(List<ExchangeLoop> jobs) throws Exception {
+        for (ExchangeLoop job : jobs) {
+            int target = job.calls.get() + 10;
+            Await.until(
+                    "exchanges in " + job.pair, Cluster.TIMEOUT, () -> job.calls.get() >= target || job.task.isDone());
+        }
+    }
+
+    private static Path createPair(Path mount) throws IOException {
+        Path pair = Files.createTempDirectory(mount, "pair");
+        Files.createFile(pair.resolve("a"));
+        Files.createSymbolicLink(pair.resolve("b"), Path.of("a"));
+        return pair;
+    }
+
+    private static boolean isExchanged(Path pair) {
+        return Files.isSymbolicLink(pair.resolve("a"));
+    }
+
+    /** Returns false if the call failed with EIO. */
+    private static boolean exchange(Path pair) throws IOException {
+        try (Arena arena = Arena.ofConfined()) {
+            RENAMEAT2.call(
+                    AT_FDCWD,
+                    arena.allocateFrom(pair.resolve("a").toString()),
+                    AT_FDCWD,
+                    arena.allocateFrom(pair.resolve("b").toString()),
+                    RENAME_EXCHANGE);
+            return true;
+        } catch (LinuxException e) {
+            if (e.errno() != EIO) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static void assumeExchange() {
+        assumeTrue(Files.exists(MooseFs.selected().program("mfssupervisor")), "MooseFS 3 cannot exchange names");
+    }
+
+    /** With less than 30 s of changelog, the proxy fails these requests without comparing them with the entries. */
+    private void awaitLongChangelog() throws Exception {
+        Await.until("a changelog of over 30 s", Duration.ofSeconds(90), () -> {
+            Files.delete(Files.createTempDirectory(first, "tick")); // An idle MooseFS 3 logs little.
+            return changelog().stream()
+                            .map(entry -> entry.split("[ |]", -1)[1])
+                            .distinct()
+                            .count()
+                    > 32;
+        });
+    }
+
+    /** Starts a call on client1, which does not receive the reply, and waits until the standby has its entry. */
+    private <T> Future<T> loseReply(String replyType, String entry, Callable<T> call) throws Exception {
+        awaitSteadyState();
+        awaitReplication();
+        long before = countEntries(entry);
+        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
+                + " add rule ip fault in tcp sport 9421 @ih,0,32 " + replyType + " drop";
+        assertThat(cluster.on("client1", "nft", rules).exit()).isZero();
+        Future<T> task = inBackground(call);
+        Await.until("the standby to receive " + entry, Cluster.TIMEOUT, () -> countEntries(entry) > before);
+        assertThat(task).isNotDone();
+        return task;
+    }
+
+    private Object loseLeader() throws Exception {
+        cluster.lab().powerOff(leader);
+        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
+        return cluster.awaitLeaderAbove(epoch);
+    }
+
+    private void awaitSteadyState() throws Exception {
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        awaitRecovery();
+        Await.until(
+                "the standby to record the end of the recovery",
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha(standby, "history")
+                        .output()
+                        .matches("(?s).*epoch " + epoch + ", .*recovery completed.*"));
+    }
+
+    private void awaitRecovery() throws Exception {
+        Await.until(
+                "the end of the recovery",
+                Cluster.TIMEOUT,
+                () -> !cluster.recovery().active());
+    }
+
+    private void assertHistoryNames(String request) throws Exception {
+        Await.until(
+                "the history to name the " + request,
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha(standby, "history").output().contains("taken effect: " + request + " by session"));
+    }
+
+    private static <T> Future<T> inBackground(Callable<T> call) {
+        var task = new FutureTask<>(call);
+        Thread.ofPlatform().daemon().start(task);
+        return task;
+    }
+
+    private static <T> T result(Future<T> task) throws Exception {
+        return task.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+}

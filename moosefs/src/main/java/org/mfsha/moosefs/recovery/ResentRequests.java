@@ -1,0 +1,268 @@
+package org.mfsha.moosefs.recovery;
+
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.RecentChanges.Operation;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Fails the requests that may have been executed already, and whose second execution would do silent damage. A resent
+ * request looks like a new one, so the reply is never a success. Not thread-safe.
+ *
+ * <p>A request may be a resent one if it matches one of the {@link RecentChanges}, arrives while its session is
+ * catching up, and is the first with its message id on the connection: the id names a thread, which waits for the reply
+ * (mastercomm.c, fs_sendandreceive). The kernel also serializes a mount's changes to a directory, so an earlier request
+ * for the same name proves that none is waiting to be resent.
+ */
+final class ResentRequests {
+    /** After a switchover, a mount that reconnects within this time was reachable, and has received its replies. */
+    static final long PROMPT_RECONNECTION = Duration.ofMillis(1_500).toNanos();
+
+    /** Bounds the message ids that are recorded for each connection, and the interrupted operations. */
+    private static final int MAX_TRACKED = 1_024;
+
+    /** Bounds the memory for each removed name. Further sessions count as not having used it. */
+    private static final int MAX_USERS = 16;
+
+    /** Bounds the memory for each connection. Further exchanges can fail once for each thread. */
+    private static final int MAX_EXCHANGES = 64;
+
+    private static final int SYMLINK = 414;
+    private static final int MKNOD = 416;
+    private static final int MKDIR = 418;
+    private static final int UNLINK = 420;
+    private static final int RMDIR = 422;
+    private static final int RENAME = 424;
+    private static final int LINK = 426;
+    private static final int RENAME_EXCHANGE = 1;
+    private static final int ENOENT = 3;
+    private static final int EIO = 22;
+    private static final long MOUNT_ROOT = 1;
+
+    /** What a request would do. */
+    private record Effect(Optional<Operation> operation, Optional<Name> removes, Optional<Name> creates) {
+        static final Effect NONE = of(Optional.empty(), Optional.empty());
+
+        static Effect of(Optional<Name> removes, Optional<Name> creates) {
+            return new Effect(Optional.empty(), removes, creates);
+        }
+
+        static Effect of(Operation operation) {
+            return new Effect(Optional.of(operation), Optional.empty(), Optional.empty());
+        }
+    }
+
+    /** A connection that resumes a session. */
+    private static final class Connection {
+        final boolean missedReplies;
+        final BitSet usedIds = new BitSet();
+        final Set<Operation> failed = new HashSet<>();
+
+        Connection(boolean missedReplies) {
+            this.missedReplies = missedReplies;
+        }
+
+        boolean isFirstUse(int id) {
+            if (id < 0 || id >= MAX_TRACKED) {
+                return true;
+            }
+            boolean used = usedIds.get(id);
+            usedIds.set(id);
+            return !used;
+        }
+
+        /** An exchange fails once. The tools bypass the kernel, so several equal appends can be waiting. */
+        boolean fails(Operation operation) {
+            return operation instanceof Append || failed.size() >= MAX_EXCHANGES || failed.add(operation);
+        }
+    }
+
+    private final RecentChanges changes;
+    private final Sessions sessions;
+    private final long startedAt;
+    private final Map<Client, Connection> connections = new HashMap<>();
+
+    /** The operations that this master may have executed for a connection that closed before the reply. */
+    private final Set<Operation> interrupted = new HashSet<>();
+
+    /** For a removed name that may exist again: the sessions that have created it, or have used it since. */
+    private final Map<Name, Set<Long>> users = new HashMap<>();
+
+    private final List<ResendReport.Failure> failures = new ArrayList<>();
+    private boolean repliesDelivered;
+
+    ResentRequests(RecentChanges changes, Sessions sessions, long now) {
+        this.changes = changes;
+        this.sessions = sessions;
+        this.startedAt = now;
+        changes.removals().forEach((name, creator) -> creator.ifPresent(session -> used(name, session)));
+    }
+
+    /** Records that the previous master sent the replies to all changes before it stopped. */
+    void repliesDelivered() {
+        repliesDelivered = true;
+    }
+
+    /** Records that the connection resumes a session. Only such connections resend requests. */
+    void reconnected(Client client, long now) {
+        connections.put(client, new Connection(!repliesDelivered || now - startedAt >= PROMPT_RECONNECTION));
+    }
+
+    /** Records the end of a connection. Must be called while it still has its requests. */
+    void closed(Client client) {
+        connections.remove(client);
+        client.requests().stream()
+                .filter(Request::isInFlight)
+                .flatMap(request -> effect(request.packet, client.session()).operation().stream())
+                .limit(Math.max(0, MAX_TRACKED - interrupted.size()))
+                .forEach(interrupted::add);
+    }
+
+    /** Returns the sessions that must have resent their requests before the proxy ends. */
+    Set<Long> senders() {
+        return changes.senders();
+    }
+
+    ResendReport report(long now) {
+        return new ResendReport(
+                failures,
+                senders().stream()
+                        .filter(session -> sessions.hasTimedOut(session, now))
+                        .sorted()
+                        .toList());
+    }
+
+    /** Handles a session's request. Returns the error reply if it must not reach the master. */
+    Optional<Packet> refusal(Client client, Packet request, long now) {
+        long session = client.session();
+        Effect effect = effect(request, session);
+        int id = Messages.id(request);
+        Optional<Packet> refusal = Optional.ofNullable(connections.get(client))
+                .filter(connection -> connection.isFirstUse(id) && sessions.isCatchingUp(session, now))
+                .flatMap(connection -> status(effect, connection, session))
+                .map(status -> Messages.error(request.type(), id, status));
+        effect.removes().filter(users::containsKey).ifPresent(name -> used(name, session));
+        if (refusal.isEmpty()) {
+            effect.creates().filter(changes.removals()::containsKey).ifPresent(name -> used(name, session));
+        }
+        return refusal;
+    }
+
+    private void used(Name name, long session) {
+        Set<Long> known = users.computeIfAbsent(name, _ -> new HashSet<>());
+        if (known.size() < MAX_USERS) {
+            known.add(session);
+        }
+    }
+
+    private Optional<Integer> status(Effect effect, Connection connection, long session) {
+        if (effect.operation().isPresent()) {
+            Operation operation = effect.operation().get();
+            boolean logged = !changes.complete() || changes.operations().contains(operation);
+            boolean executed = (connection.missedReplies && logged) || interrupted.contains(operation);
+            return executed && connection.fails(operation) ? fail(operation, session) : Optional.empty();
+        }
+        return effect.removes()
+                .filter(name -> connection.missedReplies && changes.removals().containsKey(name))
+                .flatMap(name -> removalStatus(name, session));
+    }
+
+    private Optional<Integer> removalStatus(Name name, long session) {
+        Set<Long> known = users.get(name);
+        if (known == null) {
+            // The master would reply the same, unless another connection's creation overtook the request.
+            return Optional.of(ENOENT);
+        }
+        return known.contains(session)
+                ? Optional.empty()
+                : fail("removal in inode " + name.directory(), session, display(name));
+    }
+
+    private Optional<Integer> fail(Operation operation, long session) {
+        return switch (operation) {
+            case Exchange(Name source, Name target) ->
+                fail(
+                        "exchange in inode " + source.directory(),
+                        session,
+                        display(source) + " with " + display(target) + " in inode " + target.directory());
+            case Append(long target, long source) ->
+                fail("mfsappendchunks to inode " + target, session, "from inode " + source);
+        };
+    }
+
+    private Optional<Integer> fail(String operation, long session, String details) {
+        if (failures.size() < ResendReport.MAX_FAILURES) {
+            failures.add(new ResendReport.Failure(operation + " by session " + session, details));
+        }
+        return Optional.of(EIO);
+    }
+
+    private static String display(Name name) {
+        return Printable.of(new String(name.name().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
+    }
+
+    /** Decodes a request (MFSCommunication.h). Each starts with the message id. */
+    private Effect effect(Packet request, long session) {
+        ByteBuffer in = ByteBuffer.wrap(request.payload());
+        try {
+            in.getInt();
+            return switch (request.type()) {
+                case UNLINK, RMDIR -> Effect.of(Optional.of(name(in, session)), Optional.empty());
+                case Messages.CREATE, MKNOD, MKDIR, SYMLINK ->
+                    Effect.of(Optional.empty(), Optional.of(name(in, session)));
+                case LINK, Messages.SNAPSHOT -> {
+                    boolean removes = in.getInt() == 0; // mfsrmsnapshot has no source.
+                    Optional<Name> name = Optional.of(name(in, session));
+                    yield removes ? Effect.of(name, Optional.empty()) : Effect.of(Optional.empty(), name);
+                }
+                case RENAME -> rename(in, session);
+                case Messages.APPEND_SLICE -> {
+                    if (in.capacity() % 2 == 1) {
+                        in.get(); // Only the form with a slice has flags.
+                    }
+                    yield Effect.of(new Append(u32(in), u32(in)));
+                }
+                default -> Effect.NONE;
+            };
+        } catch (BufferUnderflowException _) {
+            return Effect.NONE; // The master rejects it.
+        }
+    }
+
+    private Effect rename(ByteBuffer in, long session) {
+        Name source = name(in, session);
+        Name target = name(in, session);
+        // The credentials are 32-bit numbers. Only MooseFS 4 appends the mode.
+        return in.remaining() % 4 == 1 && in.get(in.limit() - 1) == RENAME_EXCHANGE
+                ? Effect.of(new Exchange(source, target))
+                : Effect.of(Optional.of(source), Optional.of(target));
+    }
+
+    private Name name(ByteBuffer in, long session) {
+        long directory = u32(in);
+        byte[] name = new byte[Byte.toUnsignedInt(in.get())];
+        in.get(name);
+        return new Name(
+                directory == MOUNT_ROOT ? changes.roots().getOrDefault(session, MOUNT_ROOT) : directory,
+                new String(name, StandardCharsets.ISO_8859_1));
+    }
+
+    private static long u32(ByteBuffer in) {
+        return Integer.toUnsignedLong(in.getInt());
+    }
+}

@@ -1,0 +1,167 @@
+package org.mfsha.moosefs.takeover;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.RecentChanges.Operation;
+
+/**
+ * Derives {@link RecentChanges} from the changelog (filesystem.c, 3.0.117 and 4.59.2). Not thread-safe.
+ *
+ * <p>Ages are measured in seconds of service, which omit outages: a request that one takeover has left unanswered may
+ * first be resent after the next. An unrecognized entry may have exchanged or created any name.
+ */
+final class RecentChangeTracker implements Tracker {
+    /**
+     * A mount that gets no reply reconnects within 15 s, and resends within another 10 s (mastercomm.c,
+     * fs_receive_thread and fs_sendandreceive).
+     */
+    static final long WINDOW_SECONDS = 30;
+
+    /** Far exceeds the number of unanswered requests, of which each thread of a mount has at most one. */
+    static final int CAPACITY = 4_096;
+
+    /** A longer interval between two entries may be an outage. */
+    private static final long MAX_INTERVAL_SECONDS = 2;
+
+    private static final long RENAME_EXCHANGE = 1;
+
+    private record Execution(long servedSeconds, long timestampSeconds) {}
+
+    private record Removal(long servedSeconds, OptionalLong creator) {}
+
+    private record Recreation(Name name, long inode, long removedAt) {}
+
+    /** Both maps are ordered from the oldest to the newest. */
+    private final LinkedHashMap<Operation, Execution> operations = new LinkedHashMap<>();
+
+    private final LinkedHashMap<Name, Removal> removals = new LinkedHashMap<>();
+
+    /** Present if the previous entry created a removed name. The next may name its session ({@link RecentCreations}). */
+    private Optional<Recreation> recreation = Optional.empty();
+
+    private long lastSeconds;
+    private long servedSeconds;
+
+    /** The last {@link #servedSeconds} at which an operation may have been missed, initially the checkpoint. */
+    private long missedAt;
+
+    @Override
+    public void accept(ParsedEntry entry) throws MetadataException {
+        if (lastSeconds != 0) {
+            servedSeconds += Math.clamp(entry.timestampSeconds() - lastSeconds, 0, MAX_INTERVAL_SECONDS);
+        }
+        lastSeconds = Math.max(lastSeconds, entry.timestampSeconds());
+        Optional<Recreation> previous = recreation;
+        recreation = Optional.empty();
+        switch (entry.operation()) {
+            case "APPEND" -> executed(new Append(entry.number(0), entry.number(1)));
+            case "MOVE" -> moved(entry);
+            case "UNLINK" -> removed(name(entry, 0), new Removal(servedSeconds, OptionalLong.empty()));
+            case "SYMLINK" -> removals.remove(name(entry, 0));
+            case "LINK" -> removals.remove(name(entry, 1));
+            case "CREATE" -> created(name(entry, 0), entry.numericResult());
+            case "ACQUIRE" -> {
+                if (previous.isPresent() && previous.get().inode() == entry.number(1)) {
+                    var creator = OptionalLong.of(entry.number(0));
+                    removed(previous.get().name(), new Removal(previous.get().removedAt(), creator));
+                }
+            }
+            case "SNAPSHOT" -> {
+                if (entry.number(0) == 0) { // mfsrmsnapshot
+                    removed(name(entry, 1), new Removal(servedSeconds, OptionalLong.empty()));
+                } else {
+                    removals.clear(); // It can be merged into existing directories.
+                }
+            }
+            case "UNDEL", "TRASH_RECOVER" -> removals.clear(); // They create the directories of a path.
+            default -> {
+                // Does not affect names.
+            }
+        }
+    }
+
+    @Override
+    public void acceptUnknown(ChangelogEntry entry) {
+        recreation = Optional.empty();
+        removals.clear();
+        missedAt = servedSeconds;
+    }
+
+    private void moved(ParsedEntry entry) throws MetadataException {
+        Name source = name(entry, 0);
+        Name target = name(entry, 2);
+        if (entry.arguments().size() > 4 && entry.number(4) == RENAME_EXCHANGE) {
+            executed(new Exchange(source, target));
+        } else {
+            removed(source, new Removal(servedSeconds, OptionalLong.empty()));
+            removals.remove(target);
+        }
+    }
+
+    private void executed(Operation operation) {
+        operations.putLast(operation, new Execution(servedSeconds, lastSeconds));
+        if (operations.size() > CAPACITY) {
+            missedAt = Math.max(missedAt, operations.pollFirstEntry().getValue().servedSeconds());
+        }
+    }
+
+    private void removed(Name name, Removal removal) {
+        removals.putLast(name, removal);
+        if (removals.size() > CAPACITY) {
+            removals.pollFirstEntry();
+        }
+    }
+
+    private void created(Name name, long inode) {
+        recreation = Optional.ofNullable(removals.remove(name))
+                .map(removal -> new Recreation(name, inode, removal.servedSeconds()));
+    }
+
+    /** Returns the directory at an argument index, with the name that follows it. */
+    private static Name name(ParsedEntry entry, int index) throws MetadataException {
+        if (index + 1 >= entry.arguments().size()) {
+            throw new MetadataException("changelog entry " + entry.version() + " lacks a file name");
+        }
+        String name = entry.arguments().get(index + 1);
+        return new Name(
+                entry.number(index),
+                name.contains("%") ? new String(EscapedName.unescape(name), StandardCharsets.ISO_8859_1) : name);
+    }
+
+    RecentChanges changes(SessionTracker sessions) {
+        operations.values().removeIf(execution -> !isRecent(execution.servedSeconds()));
+        Set<Long> senders = operations.isEmpty()
+                ? Set.of()
+                : connectedSince(operations.firstEntry().getValue().timestampSeconds(), sessions);
+        Map<Name, OptionalLong> removed = new HashMap<>();
+        removals.forEach((name, removal) -> {
+            if (isRecent(removal.servedSeconds())) {
+                removed.put(name, removal.creator());
+            }
+        });
+        return new RecentChanges(
+                operations.keySet(), !isRecent(missedAt) && sessions.isComplete(), senders, removed, sessions.roots());
+    }
+
+    private Set<Long> connectedSince(long seconds, SessionTracker sessions) {
+        return sessions.existing().stream()
+                .filter(id -> sessions.disconnectedSince(id, lastSeconds).orElse(seconds) >= seconds)
+                .collect(Collectors.toSet());
+    }
+
+    private boolean isRecent(long at) {
+        return servedSeconds - at <= WINDOW_SECONDS;
+    }
+}
