@@ -6,7 +6,8 @@ from statistics import median
 NUMBER = (int, float)
 # A shape is a type, a set of allowed values, [shape of each element], or {required key or str for all keys: shape}.
 RECORD = {
-    "cell": str, "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection"},
+    "cell": str,
+    "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors"},
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
     "outcome": {"ok", "timed-out", "failed"},
@@ -21,9 +22,13 @@ RESULTS = {
     "overhead": {"replicas": {str: [LOAD]}},
     "sizes": {"measured": {str: NUMBER}},
     "protection": {"measured": {str: NUMBER}},
+    "retry-errors": {"failed_jobs": [int]},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure", "totals"}}]},
 }
-PARAMETERS = {"stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int}, "sizes": {"files": int}}
+PARAMETERS = {
+    "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
+    "sizes": {"files": int}, "retry-errors": {"jobs": int},
+}
 DEMO_EXCERPT = re.compile(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", re.M | re.S)
 
 

@@ -125,6 +125,13 @@ class Figures:
         counts = [record[key] for record in self._loss_records(name) if key in record]
         return f"{sum(counts):,}" if counts else "-"
 
+    def retry_error_rate(self):
+        """The share of busy jobs that got a false error in a host loss, with the counts behind it."""
+        cell = self._data.cell("retry-errors")
+        losses = [count for trial in cell.values("failed_jobs") for count in trial]
+        jobs = len(losses) * cell.parameters["jobs"]
+        return f"{100 * sum(losses) / jobs:.1f} % ({sum(losses)} of {jobs} jobs in {len(losses)} host losses)"
+
     def throughput(self, replica, threads, baseline="none"):
         """The median throughput in percent of the baseline's in the corresponding turn."""
         loads, baselines = (self._data.loads(each, int(threads)) for each in (replica, baseline))

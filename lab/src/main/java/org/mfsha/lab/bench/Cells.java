@@ -50,6 +50,13 @@ final class Cells {
                     150,
                     Map.of("files", 5 * MILLION),
                     (runner, _) -> runner.protection(5 * MILLION)),
+            new Cell(
+                    "retry-errors",
+                    "retry-errors",
+                    LOSS_TRIALS,
+                    120,
+                    Map.of("jobs", RetryErrorTrial.JOBS),
+                    (runner, _) -> runner.retryErrors()),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),

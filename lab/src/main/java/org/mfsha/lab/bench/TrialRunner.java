@@ -148,6 +148,12 @@ public final class TrialRunner extends Experiment {
         }
     }
 
+    Result retryErrors() throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 2)), "retry-errors")) {
+            return new RetryErrorTrial(cluster.lab()).run();
+        }
+    }
+
     Result overhead(long files) throws IOException, InterruptedException, TimeoutException {
         Map<String, List<Map<String, Object>>> replicas = new LinkedHashMap<>(measureSynchronous(files));
         replicas.putAll(measureReplication(files));

@@ -201,6 +201,15 @@ class ReportIT {
     }
 
     @Test
+    void retryErrorRateCountsEveryJobOfEveryHostLoss() throws Exception {
+        Files.writeString(readme, "<span data-figure=\"retry_error_rate\"></span>\n");
+        String cell = "retry-errors";
+        String trial = record(cell, cell, "{'failed_jobs': [0, 2, 1]}").replace("\"files\"", "\"jobs\": 8, \"files\"");
+        append(cell, trial, trial);
+        assertThat(report()).contains(">12.5 % (6 of 48 jobs in 6 host losses)<");
+    }
+
+    @Test
     void sizesAreShownOnceTheyAreMeasured() throws Exception {
         Files.writeString(readme, "<!-- resources -->\n<!-- end -->\n");
         String overhead = "docs/benchmarks/cells/overhead.jsonl";
