@@ -48,7 +48,7 @@ final class RecentChangeTracker implements Tracker {
 
     private final LinkedHashMap<Name, Removal> removals = new LinkedHashMap<>();
 
-    /** Present if the previous entry created a removed name. The next may name its session ({@link RecentCreations}). */
+    /** Present if the last entry created a removed name. The next may name its session ({@link RecentCreations}). */
     private Optional<Recreation> recreation = Optional.empty();
 
     private long lastSeconds;

@@ -63,7 +63,9 @@ final class Connection implements Client.Endpoint {
 
     @Override
     public void toMaster(Packet packet) {
-        if (packet.type() == Wire.WRITE_CHUNK && isProxied() && simulation.startsBackupOf(Wire.fields(packet).getInt())) {
+        if (packet.type() == Wire.WRITE_CHUNK
+                && isProxied()
+                && simulation.startsBackupOf(Wire.fields(packet).getInt())) {
             toMaster.hold(20 * Events.MILLI);
         }
         toMaster.send(() -> {

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Verifies that the model's invariants alone reject a policy that lacks one of its protections. */
 @Tag("long")
 final class RecoveryVariantsTest {
-    private static final int SEEDS = 20_000;
+    private static final int SEEDS = 50_000;
 
     /**
      * The first seed has exposed the variant before. A change to the model or the policy makes the search longer; the
@@ -25,25 +25,25 @@ final class RecoveryVariantsTest {
             # An append waits for buffered writes.
             RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 0
             # An append waits for an inherited lock.
-            RequestScheduler, hasFinalLength, InheritedLocks.affects, false, APPENDS_SURVIVE, 0
+            RequestScheduler, hasFinalLength, InheritedLocks.affects, false, APPENDS_SURVIVE, 693
             # An append waits for a stalled writer.
-            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 0
+            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 947
             # A write waits for the chunkservers.
-            RequestScheduler, admits, writable, true, TWO_COPIES, 0
+            RequestScheduler, admits, writable, true, TWO_COPIES, 9
             # REPAIR waits for registration.
-            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 0
+            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 1
             # A shared chunk's lock is not taken over.
-            InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 0
+            InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 458
             # A snapshot waits while a lock is taken over.
-            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 0
+            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 3033
             # A live owner's lock is not released.
-            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 0
+            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 292
             # A truncation waits for other mounts' caches.
-            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 0
+            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 248
             # A version is repaired only when that is safe.
-            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 0
+            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 969
             # The handover waits for absent clients.
-            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 0
+            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 131
             """)
     void rejects(String type, String method, String call, boolean result, Invariant invariant, long firstSeed)
             throws Exception {
