@@ -144,6 +144,12 @@ final class BufferedWrites {
         return timedOut.contains(inode);
     }
 
+    void suspended(Suspension suspension) {
+        byInode.values().stream()
+                .flatMap(List::stream)
+                .forEach(write -> write.expiresAt = suspension.extend(write.expiresAt, RETRY_WINDOW));
+    }
+
     void expire(long now) {
         byInode.forEach((inode, writes) -> {
             if (writes.stream().anyMatch(write -> !write.requested && !write.ended && now - write.expiresAt >= 0)) {

@@ -42,6 +42,7 @@ public final class RecoveryPolicy {
     private long registeredTotal;
     private OptionalLong lastRequestAt = OptionalLong.empty();
     private long fullSpeedUntil;
+    private long suspendedUntil;
 
     /**
      * Creates the policy. Call this when the master starts listening.
@@ -54,6 +55,7 @@ public final class RecoveryPolicy {
         this.inherited = inherited;
         this.startedAt = now;
         this.fullSpeedUntil = now;
+        this.suspendedUntil = now;
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.resent = new ResentRequests(inherited.changes(), sessions, now);
@@ -229,7 +231,11 @@ public final class RecoveryPolicy {
      * that lasts, the caller calls this instead of {@link #tick}.
      */
     public void suspended(Duration suspension, long now) {
-        sessions.suspended(suspension.toNanos(), now);
+        long since = now - suspension.toNanos();
+        var step = new Suspension(since, suspendedUntil - since > 0 ? suspendedUntil : since, now);
+        suspendedUntil = now;
+        sessions.suspended(step);
+        bufferedWrites.suspended(step);
     }
 
     /** Returns whether the master would now reply correctly to every request without the proxy. */
@@ -249,8 +255,15 @@ public final class RecoveryPolicy {
         return awaitedSessions().anyMatch(session -> sessions.isPending(session, now));
     }
 
+    private boolean isAwaited(long session) {
+        return inherited.sessions().contains(session) || resent.senders().contains(session);
+    }
+
     private Stream<Long> awaitedSessions() {
-        return Stream.concat(inherited.sessions().stream(), resent.senders().stream())
+        // A mount without open files is awaited only once it has reconnected. It may yet resend a removal.
+        Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
+        return Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
+                .flatMap(ids -> ids)
                 .distinct();
     }
 
@@ -324,7 +337,7 @@ public final class RecoveryPolicy {
         client.endpoint.toClient(reply);
         registeredTotal += client.isRegistered() ? 1 : 0;
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
-        if (reconnected || (client.isRegistered() && awaitedSessions().anyMatch(id -> id == client.session()))) {
+        if (reconnected || (client.isRegistered() && isAwaited(client.session()))) {
             client.resumed = true;
             sessions.reconnected(client.session(), now);
             resent.reconnected(client, now);

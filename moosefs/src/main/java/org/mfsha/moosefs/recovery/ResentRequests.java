@@ -25,7 +25,7 @@ import org.mfsha.moosefs.wire.Packet;
  * request looks like a new one, so the reply is never a success. Not thread-safe.
  *
  * <p>A request may be a resent one if it matches one of the {@link RecentChanges}, arrives while its session is
- * catching up, and is the first with its message id on the connection: the id names a thread, which waits for the reply
+ * resending, and is the first with its message id on the connection: the id names a thread, which waits for the reply
  * (mastercomm.c, fs_sendandreceive). The kernel also serializes a mount's changes to a directory, so an earlier request
  * for the same name proves that none is waiting to be resent.
  */
@@ -49,6 +49,10 @@ final class ResentRequests {
     private static final int RMDIR = 422;
     private static final int RENAME = 424;
     private static final int LINK = 426;
+
+    /** TRASH_RECOVER, UNDEL and SNAPSHOT. */
+    private static final Set<Integer> CREATE_TREES = Set.of(382, 458, Messages.SNAPSHOT);
+
     private static final int RENAME_EXCHANGE = 1;
     private static final int ENOENT = 3;
     private static final int EIO = 22;
@@ -106,6 +110,9 @@ final class ResentRequests {
     private final List<ResendReport.Failure> failures = new ArrayList<>();
     private boolean repliesDelivered;
 
+    /** False after a request that can create names which it does not mention. */
+    private boolean namesKnown = true;
+
     ResentRequests(RecentChanges changes, Sessions sessions, long now) {
         this.changes = changes;
         this.sessions = sessions;
@@ -153,11 +160,12 @@ final class ResentRequests {
         Effect effect = effect(request, session);
         int id = Messages.id(request);
         Optional<Packet> refusal = Optional.ofNullable(connections.get(client))
-                .filter(connection -> connection.isFirstUse(id) && sessions.isCatchingUp(session, now))
+                .filter(connection -> connection.isFirstUse(id) && sessions.isResending(session, now))
                 .flatMap(connection -> status(effect, connection, session))
                 .map(status -> Messages.error(request.type(), id, status));
         effect.removes().filter(users::containsKey).ifPresent(name -> used(name, session));
         if (refusal.isEmpty()) {
+            namesKnown &= !CREATE_TREES.contains(request.type());
             effect.creates().filter(changes.removals()::containsKey).ifPresent(name -> used(name, session));
         }
         return refusal;
@@ -184,11 +192,11 @@ final class ResentRequests {
 
     private Optional<Integer> removalStatus(Name name, long session) {
         Set<Long> known = users.get(name);
-        if (known == null) {
+        if (known == null && namesKnown) {
             // The master would reply the same, unless another connection's creation overtook the request.
             return Optional.of(ENOENT);
         }
-        return known.contains(session)
+        return known != null && known.contains(session)
                 ? Optional.empty()
                 : fail("removal in inode " + name.directory(), session, display(name));
     }

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Optional;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
@@ -52,10 +53,6 @@ final class Sessions {
         boolean isCatchingUp(long now) {
             return connected && (now - resendsUntil < 0 || now - stalledUntil < 0);
         }
-
-        long failingSince(long now) {
-            return connected && !isCatchingUp(now) ? now : disconnectedAt;
-        }
     }
 
     /** The least recently used session comes first. */
@@ -64,13 +61,14 @@ final class Sessions {
     /** The state of every session that has not been seen yet. */
     private final Session absent = new Session();
 
-    private long waitingSince;
+    private long stragglersGoneAt;
+    private Optional<Suspension> lastSuspension = Optional.empty();
 
     /** @param outage for how long the clients may have been without a master at {@code now} */
     Sessions(Duration outage, long now) {
         absent.disconnectedAt = now - outage.toNanos();
         absent.goneAt = now + RECONNECT_TIMEOUT;
-        waitingSince = now;
+        stragglersGoneAt = now + STRAGGLER_TIMEOUT;
     }
 
     /**
@@ -78,7 +76,7 @@ final class Sessions {
      * and most are dead mounts.
      */
     void allConnectionsRestored() {
-        absent.goneAt = Math.min(absent.goneAt, waitingSince + STRAGGLER_TIMEOUT);
+        absent.goneAt = Math.min(absent.goneAt, stragglersGoneAt);
     }
 
     /** Records that the client has unmounted. */
@@ -93,12 +91,12 @@ final class Sessions {
         if (before.abandoned) {
             return;
         }
-        long disconnected = now - before.failingSince(now);
+        long disconnected = now - failingSince(before, now);
         // n attempts take about n^2 / 2 steps, and the next sleep is n steps.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
         var session = new Session();
         session.connected = true;
-        session.disconnectedAt = before.failingSince(now);
+        session.disconnectedAt = failingSince(before, now);
         session.disconnections = before.disconnections;
         session.firstDisconnectedAt = before.firstDisconnectedAt;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
@@ -119,30 +117,35 @@ final class Sessions {
         session.firstDisconnectedAt = before.disconnections == 0 ? now : before.firstDisconnectedAt;
         session.abandoned = session.disconnections >= MAX_DISCONNECTIONS
                 && now - session.firstDisconnectedAt >= ChunkLocks.LOCK_TIMEOUT;
-        session.disconnectedAt = hadResentWrite ? now - backoff(id, now) : before.failingSince(now);
+        session.disconnectedAt = hadResentWrite ? now - backoff(id, now) : failingSince(before, now);
         session.goneAt = session.abandoned ? now : now + RECONNECT_TIMEOUT;
         put(id, session);
     }
 
-    /**
-     * Extends the timeouts while the master has been unreachable for the given time. TCP retransmits with a delay of up to
-     * that time.
-     */
-    void suspended(long suspendedNanos, long now) {
-        restartTimeout(absent, suspendedNanos, now);
-        waitingSince = now;
+    /** Extends the timeouts that had not expired before the suspension. */
+    void suspended(Suspension suspension) {
+        absent.goneAt = suspension.extend(absent.goneAt, RECONNECT_TIMEOUT);
+        stragglersGoneAt = suspension.extend(stragglersGoneAt, STRAGGLER_TIMEOUT);
         for (Session session : sessions.values()) {
-            restartTimeout(session, suspendedNanos, now);
-            session.disconnectedAt = session.failingSince(now - suspendedNanos);
-            session.stalledUntil = now + RESEND_WINDOW + Math.min(MAX_SLEEP, suspendedNanos);
+            if (session.connected) {
+                session.resendsUntil = suspension.extend(session.resendsUntil, RESEND_WINDOW + MAX_SLEEP);
+                session.stalledUntil = suspension.extend(session.stalledUntil, RESEND_WINDOW + MAX_SLEEP);
+            } else {
+                session.goneAt = suspension.extend(session.goneAt, RECONNECT_TIMEOUT);
+            }
         }
+        lastSuspension = Optional.of(suspension);
     }
 
-    /** A session that was presumed dead before the suspension stays so. */
-    private static void restartTimeout(Session session, long suspendedNanos, long now) {
-        if (now - suspendedNanos - session.goneAt < 0) {
-            session.goneAt = now + RECONNECT_TIMEOUT;
+    /** A client that loses its connection in a suspension, or just after it, has been failing since its start. */
+    private long failingSince(Session session, long now) {
+        if (!session.connected || session.isCatchingUp(now)) {
+            return session.disconnectedAt;
         }
+        return lastSuspension
+                .filter(last -> now - last.now() < RECONNECT_INTERVAL)
+                .map(Suspension::startedAt)
+                .orElse(now);
     }
 
     /**

@@ -37,6 +37,8 @@ final class RecentChangeTracker implements Tracker {
 
     private static final long RENAME_EXCHANGE = 1;
 
+    private static final long FORCE_REMOVAL = 4;
+
     private record Execution(long servedSeconds, long timestampSeconds) {}
 
     private record Removal(long servedSeconds, OptionalLong creator) {}
@@ -79,10 +81,10 @@ final class RecentChangeTracker implements Tracker {
                 }
             }
             case "SNAPSHOT" -> {
-                if (entry.number(0) == 0) { // mfsrmsnapshot
-                    removed(name(entry, 1), new Removal(servedSeconds, OptionalLong.empty()));
-                } else {
+                if (entry.number(0) != 0) {
                     removals.clear(); // It can be merged into existing directories.
+                } else if ((entry.number(3) & FORCE_REMOVAL) == 0) { // mfsrmsnapshot; with -f, the name may remain.
+                    removed(name(entry, 1), new Removal(servedSeconds, OptionalLong.empty()));
                 }
             }
             case "UNDEL", "TRASH_RECOVER" -> removals.clear(); // They create the directories of a path.

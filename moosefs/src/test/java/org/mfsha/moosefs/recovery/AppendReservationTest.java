@@ -355,4 +355,19 @@ final class AppendReservationTest {
 
         assertThat(scenario.policy.unresolvedOutage(scenario.now)).isZero();
     }
+
+    @Test
+    void frequentShortSuspensionsDoNotPreventTheEndOfTheRecovery() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        scenario.registration(FINISHED);
+        scenario.reconnect(1);
+
+        for (int hold = 0; hold < 25; hold++) {
+            scenario.now += Duration.ofMillis(310).toNanos();
+            scenario.policy.suspended(Duration.ofMillis(310), scenario.now);
+            scenario.advance(700);
+        }
+
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
 }

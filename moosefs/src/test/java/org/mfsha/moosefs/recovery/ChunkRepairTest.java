@@ -75,7 +75,7 @@ final class ChunkRepairTest {
     }
 
     private void assertRetried() {
-        assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
+        assertThat(scenario.policy.pendingWork(scenario.now)).anyMatch(event -> event.contains("valid copy"));
         scenario.advance(160);
         mount.assertMasterReceived(TRUNCATE);
         mount.assertClientReceived();
@@ -89,6 +89,7 @@ final class ChunkRepairTest {
 
         assertRetried();
         mount.assertDelivered(status(464, 1, 0));
+        scenario.advance(700); // The time for resends.
         assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
     }
 

@@ -206,4 +206,33 @@ final class ResentRequestsTest {
 
         assertThat(scenario.policy.resendReport(scenario.now)).isEqualTo(ResendReport.NONE);
     }
+
+    @Test
+    void aLateSuspensionDoesNotMakeNewRequestsFail() {
+        Mount mount = scenario.reconnect(1);
+        scenario.advance(5_000);
+        scenario.policy.suspended(Duration.ofMillis(310), scenario.now);
+
+        mount.assertForwarded(exchange(1));
+    }
+
+    @Test
+    void doesNotClaimThatANameIsAbsentAfterASnapshot() {
+        Mount mount = scenario.reconnect(1);
+        mount.assertForwarded(ClientPackets.onSourceAndName(468, 1, 7, "parent"));
+
+        assertFails(mount, onName(UNLINK, 2, "gone"), EIO);
+    }
+
+    @Test
+    void awaitsTheResendsOfAMountWithoutOpenFilesThatHasReconnected() {
+        var late = new Scenario(Scenario.inherited(Map.of(), Map.of()), true, Duration.ofMinutes(1));
+        late.registration(Scenario.FINISHED);
+        late.reconnect(3);
+
+        late.advance(5_000);
+        assertThat(late.policy.isRecovered(late.now)).isFalse();
+        late.advance(2_000);
+        assertThat(late.policy.isRecovered(late.now)).isTrue();
+    }
 }

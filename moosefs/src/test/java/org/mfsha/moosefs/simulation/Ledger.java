@@ -16,11 +16,17 @@ import org.mfsha.moosefs.recovery.AppendRisks;
 
 /**
  * Records what applications were told, and checks each {@link Invariant} against it. It knows nothing of the policy
- * except its reports. Each exception is one that docs/reference/limitations.md or moosefs-defects.md lists.
+ * except its reports. Each exception is plain MooseFS's behaviour, or listed in docs/reference/limitations.md.
  */
 final class Ledger {
     /** How long a cache invalidation may be under way: it is sent together with the writer's reply. */
     private static final long INVALIDATION_TIME = 60 * MILLI;
+
+    private static final Set<Invariant> CONTENT = Set.of(
+            Invariant.WRITES_SURVIVE,
+            Invariant.NO_STALE_READ,
+            Invariant.NO_ERASED_CHUNK,
+            Invariant.SNAPSHOTS_DO_NOT_CHANGE);
 
     /** A write or truncation of one cell. */
     static final class Change {
@@ -30,7 +36,6 @@ final class Ledger {
         /** Unique for a write; 0 for a truncation. */
         final long value;
 
-        final boolean appended;
         long confirmedAt = Long.MAX_VALUE;
 
         /** Since when its mount holds the chunk's lock. */
@@ -40,11 +45,10 @@ final class Ledger {
         long wokeAt;
         boolean sleepsUncounted;
 
-        Change(OpenFile file, int cell, long value, boolean appended) {
+        Change(OpenFile file, int cell, long value) {
             this.file = file;
             this.cell = cell;
             this.value = value;
-            this.appended = appended;
         }
 
         @Override
@@ -79,15 +83,18 @@ final class Ledger {
     }
 
     void require(boolean condition, Invariant invariant, int inode, Supplier<String> detail) {
-        if (!condition && splitVersions.contains(inode) && simulation.hasChunkserverFailed()) {
+        if (condition || !simulation.checks(invariant)) {
+            return;
+        }
+        if (splitVersions.contains(inode) && simulation.hasChunkserverFailed() && CONTENT.contains(invariant)) {
             exempt(inode, "only an absent chunkserver executed a lost version change");
         }
-        if (!condition && !exemptFiles.contains(inode) && simulation.checks(invariant)) {
+        if (!exemptFiles.contains(inode)) {
             throw new Invariant.Violation(invariant, inode, detail.get());
         }
     }
 
-    /** Stops checking a file, because of a documented exception. */
+    /** Stops checking a file, because a documented exception has made its content unpredictable. */
     void exempt(int inode, String reason) {
         if (exemptFiles.add(inode)) {
             events.trace(inode, () -> "inode " + inode + " is exempt: " + reason);
@@ -109,14 +116,14 @@ final class Ledger {
         return changes.computeIfAbsent(inode, _ -> new TreeMap<>()).computeIfAbsent(cell, _ -> new ArrayList<>());
     }
 
-    private Change add(OpenFile file, int cell, long value, boolean appended) {
-        var change = new Change(file, cell, value, appended);
+    private Change add(OpenFile file, int cell, long value) {
+        var change = new Change(file, cell, value);
         history(file.inode, cell).add(change);
         return change;
     }
 
     Change write(OpenFile file, int cell) {
-        return add(file, cell, ++lastValue, false);
+        return add(file, cell, ++lastValue);
     }
 
     /**
@@ -134,38 +141,47 @@ final class Ledger {
     Change append(OpenFile file, int cell) {
         simulation.count("appends");
         for (Change earlier : history(file.inode, cell)) {
-            Mount victim = earlier.file.mount;
-            simulation.leader().ifPresent(leader -> reported(leader.risks()));
-            boolean reported = reportedInodes.contains((long) file.inode) || reportedSessions.contains(victim.session);
-            boolean neverWritten =
-                    (victim.isDead() || earlier.file.hasFailed()) && earlier.confirmedAt == Long.MAX_VALUE;
-            long takeoverAt = simulation.master().startedAt;
-            boolean asleep = earlier.sleptAt < takeoverAt ? takeoverAt < earlier.wokeAt : earlier.sleepsUncounted;
-            if (asleep) {
-                exempt(file.inode, "a write was asleep after repeated failures");
-            }
-            if (earlier.lockedAt < releasedAt.getOrDefault(file.inode, Long.MIN_VALUE)) {
-                exempt(file.inode, "a stalled write lost its lock before the last takeover");
-            }
-            // A report does not excuse giving up on a write that is stalled on an absent chunkserver.
-            boolean timedOut =
-                    victim.wasCutOff() || !simulation.settings.synchronous() && !simulation.hasChunkserverFailed();
+            Optional<String> excuse = excuseForOverwriting(earlier);
             require(
-                    (reported && timedOut) || neverWritten,
+                    excuse.isPresent(),
                     Invariant.APPENDS_SURVIVE,
                     file.inode,
-                    () -> file.mount + " overwrites " + earlier + ", which " + victim + " appended");
+                    () -> file.mount + " overwrites " + earlier + ", which " + earlier.file.mount + " appended");
             overwritten.add(new Cell(file.inode, cell));
-            simulation.count(reported ? "appends overwritten and reported" : "appends overwritten and exempt");
+            excuse.ifPresent(reason -> simulation.count("appends overwritten: " + reason));
         }
-        return add(file, cell, ++lastValue, true);
+        return add(file, cell, ++lastValue);
+    }
+
+    private Optional<String> excuseForOverwriting(Change append) {
+        if (append.confirmedAt != Long.MAX_VALUE) {
+            return Optional.empty();
+        }
+        Mount victim = append.file.mount;
+        int inode = append.file.inode;
+        if (victim.isDead() || append.file.hasFailed()) {
+            return Optional.of("its mount died or got an error");
+        }
+        simulation.leader().ifPresent(leader -> reported(leader.risks()));
+        // A report does not excuse giving up on a write that is stalled on an absent chunkserver.
+        boolean mayTimeOut =
+                victim.wasCutOff() || (!simulation.settings.synchronous() && !simulation.hasChunkserverFailed());
+        if (mayTimeOut && (reportedInodes.contains((long) inode) || reportedSessions.contains(victim.session))) {
+            return Optional.of("reported");
+        }
+        long takeoverAt = simulation.master().startedAt;
+        if (append.sleptAt < takeoverAt ? takeoverAt < append.wokeAt : append.sleepsUncounted) {
+            return Optional.of("its write had failed repeatedly");
+        }
+        return Optional.of("its stalled write lost its lock before the last takeover")
+                .filter(_ -> append.lockedAt < releasedAt.getOrDefault(inode, Long.MIN_VALUE));
     }
 
     /** Returns the action that confirms the truncation. */
     Runnable truncate(OpenFile file, int cells) {
         List<Change> removed = new ArrayList<>();
         for (int cell = cells; cell < Application.CELLS; cell++) {
-            removed.add(add(file, cell, 0, false));
+            removed.add(add(file, cell, 0));
         }
         return () -> removed.forEach(change -> change.confirmedAt = events.now());
     }
@@ -231,15 +247,7 @@ final class Ledger {
             boolean missedTruncation = !handover
                     && truncation > mount.lostMasterAt - INVALIDATION_TIME
                     && (truncation < connection.master.startedAt || lateness >= 2_400 * MILLI);
-            boolean reportedAbsent = reportedSessions.contains(mount.session)
-                    || simulation
-                            .leader()
-                            .filter(leader -> leader.risks().absentSessions().contains(mount.session))
-                            .isPresent()
-                    || (!handover
-                            && !connection.isProxied()
-                            && simulation.leader().isPresent());
-            if (missedTruncation || reportedAbsent) {
+            if (missedTruncation || (!handover && events.now() - mount.lostMasterAt >= 15 * Events.SECOND)) {
                 file.dropCaches();
             }
         }

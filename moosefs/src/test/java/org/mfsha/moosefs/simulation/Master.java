@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.mfsha.moosefs.simulation.Chunkserver.Copy;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
 import org.mfsha.moosefs.wire.Packet;
@@ -181,11 +182,11 @@ final class Master {
         reply(request, fields);
     }
 
-    private void trace(Request request, int inode, String format, Object... arguments) {
+    private void trace(Request request, int inode, Supplier<String> event) {
         events.trace(
                 inode,
                 () -> "mfsmaster, for " + (Wire.id(request.packet) == -1 ? "the proxy" : request.connection.mount)
-                        + ": " + format.formatted(arguments));
+                        + ": " + event.get());
     }
 
     private void refuse(Request request, long chunkId, int status) {
@@ -279,11 +280,8 @@ final class Master {
             trace(
                     request,
                     inode,
-                    "locks chunk %d v%d at index %d on %s",
-                    id,
-                    metadata.chunk(id).version,
-                    index,
-                    chunks.validCopies(id));
+                    () -> "locks chunk %d v%d at index %d on %s"
+                            .formatted(id, metadata.chunk(id).version, index, chunks.validCopies(id)));
             confirm(request, location(inode, id));
             notifyChange(request, inode, index, id, metadata.file(inode).length, false, 0, 0);
         });
@@ -350,7 +348,10 @@ final class Master {
         boolean hasIndex = in.limit() >= 29;
         int index = hasIndex ? in.getInt() : 0;
         long length = in.getLong();
-        trace(request, inode, "unlocks chunk %d, with length %d", id, length / simulation.settings.cellBytes());
+        trace(
+                request,
+                inode,
+                () -> "unlocks chunk %d, with length %d".formatted(id, length / simulation.settings.cellBytes()));
         if (length > metadata.file(inode).length) {
             logLength(inode, length, false);
             reservations.computeIfPresent(inode, (_, end) -> length >= end ? null : end);
@@ -384,14 +385,14 @@ final class Master {
         if ((flags & Wire.TRUNCATE_RESERVE) != 0) {
             long offset = Math.max(before, reservations.getOrDefault(inode, 0L));
             reservations.put(inode, offset + length);
-            trace(request, inode, "reserves cell %d", offset / length);
+            trace(request, inode, () -> "reserves cell %d".formatted(offset / length));
             confirm(request, new Wire().u64(offset).zeros(36));
             return;
         }
         int index = (int) (length / CHUNK_BYTES);
         long old = length == before || length % CHUNK_BYTES == 0 ? 0 : metadata.chunkAt(inode, index);
         Runnable finish = () -> {
-            trace(request, inode, "truncates to %d", length / simulation.settings.cellBytes());
+            trace(request, inode, () -> "truncates to %d".formatted(length / simulation.settings.cellBytes()));
             logLength(inode, length, true);
             confirm(request, new Wire().u64(before).zeros(36));
             simulation.ledger.truncationExecuted(inode);
@@ -443,7 +444,7 @@ final class Master {
             refuse(request, 0, Wire.EEXIST);
             return;
         }
-        trace(request, source, "makes snapshot %d", copy);
+        trace(request, source, () -> "makes snapshot %d".formatted(copy));
         simulation.ledger.snapshotMade(copy, source);
         log(
                 source,
@@ -480,7 +481,7 @@ final class Master {
             int version = chunks.bestVersion(id);
             boolean erases = hasEraseFlag || simulation.settings.major() == 3;
             if (!isLocked(id) && chunks.validCopies(id).isEmpty() && (version > 0 || erases)) {
-                trace(request, inode, "repairs chunk %d to version %d", id, version);
+                trace(request, inode, () -> "repairs chunk %d to version %d".formatted(id, version));
                 simulation.ledger.repairing(inode, index, id, version, request.connection.mount.isRepairing(inode));
                 log(inode, "REPAIR(" + inode + "," + index + "):" + version, state -> {
                     if (version == 0) {

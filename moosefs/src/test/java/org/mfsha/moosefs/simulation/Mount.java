@@ -54,7 +54,7 @@ final class Mount {
 
     /** Returns how long a thread sleeps after its n-th failure, counted from 1. */
     static long backoff(int failures) {
-        return MILLI + (failures < 30 ? (failures - 1) * 300 * MILLI : 10 * SECOND);
+        return MILLI + (failures < 30 ? (failures - 1) * 300L * MILLI : 10 * SECOND);
     }
 
     /** Runs the action in a thread of this mount after the delay. */

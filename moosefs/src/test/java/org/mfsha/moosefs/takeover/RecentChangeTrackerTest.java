@@ -127,4 +127,11 @@ final class RecentChangeTrackerTest {
 
         assertThat(changes().removals()).doesNotContainKey(new Name(4, "x"));
     }
+
+    @Test
+    void aForcedRemovalOfASnapshotMayLeaveItsName() throws IOException {
+        log("SNAPSHOT(0,4,x,132,0,0,[0],0):0,1,0,0,0,0");
+
+        assertThat(changes().removals()).isEmpty();
+    }
 }
