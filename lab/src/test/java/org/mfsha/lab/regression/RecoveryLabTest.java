@@ -18,6 +18,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -108,7 +110,7 @@ class RecoveryLabTest extends RecoveryTests {
                 "client2",
                 second,
                 "python3 -c 'import fcntl; fcntl.lockf(open(\"" + file + "\", \"w\"), fcntl.LOCK_EX)'");
-        awaitCountedPacket(leader, "the lock request of client2");
+        awaitCountedPackets(leader, 1, "the lock request of client2");
         return waiter;
     }
 
@@ -148,6 +150,34 @@ class RecoveryLabTest extends RecoveryTests {
         });
     }
 
+    /** From its third failure on, a write sleeps for 0.6 s or more without a lock or a request (writedata.c). */
+    @Tag("long")
+    @Test
+    void keepsABufferedAppendWhoseWriteFailsRepeatedly() throws Exception {
+        awaitRecovery();
+        try (FileChannel one = FileChannel.open(first.resolve("failing.log"), CREATE, APPEND);
+                FileChannel other = FileChannel.open(second.resolve("failing.log"), APPEND)) {
+            append(one, "0\n").force(true);
+            freezeChunkservers();
+            append(one, "1\n");
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            cluster.awaitLeaderAbove(epoch);
+            String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
+                    + " add rule ip fault out tcp dport 9422 reject with tcp reset;"
+                    + " add rule ip fault out tcp dport 9421 @ih,0,32 436 counter"; // WRITE_CHUNK_END
+            assertThat(cluster.on("client1", "nft", rules)).isEqualTo(new Commands.Result(0, ""));
+
+            Future<FileChannel> later = start(() -> append(other, "2\n"));
+            thawChunkservers();
+            awaitCountedPackets("client1", 6, "six failures of the first append");
+            revertFault("client1");
+
+            result(later).force(true);
+            one.force(true);
+        }
+        assertThat(second.resolve("failing.log")).hasContent("0\n1\n2\n");
+    }
+
     /**
      * MooseFS 3 replicates a chunk when a write ends, even to a chunkserver that has a copy but has not registered it
      * yet, and then forgets that copy (chunks.c, chunk_unlock and chunk_got_replicate_status).
@@ -164,7 +194,7 @@ class RecoveryLabTest extends RecoveryTests {
                 append(file, "1").force(true);
                 return true;
             });
-            awaitCountedPacket("client1", "the end of the write to be dropped");
+            awaitCountedPackets("client1", 1, "the end of the write to be dropped");
             cluster.lab().switchover(Optional.empty());
             cluster.awaitLeaderAbove(epoch);
             Await.until(
@@ -368,11 +398,12 @@ class RecoveryLabTest extends RecoveryTests {
         return files;
     }
 
-    private void awaitCountedPacket(String host, String description) throws Exception {
+    private void awaitCountedPackets(String host, int count, String description) throws Exception {
         Await.until(description, Cluster.TIMEOUT, () -> {
             Commands.Result table = cluster.on(host, "nft", "list", "table", "ip", "fault");
-            assertThat(table.output()).contains("counter packets ");
-            return !table.output().contains("packets 0 ");
+            Matcher counter = Pattern.compile("counter packets (\\d+)").matcher(table.output());
+            assertThat(counter.find()).as(table.output()).isTrue();
+            return Long.parseLong(counter.group(1)) >= count;
         });
     }
 
