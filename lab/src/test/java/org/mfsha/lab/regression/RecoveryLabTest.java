@@ -152,30 +152,31 @@ class RecoveryLabTest extends RecoveryTests {
 
     /** From its third failure on, a write sleeps for 0.6 s or more without a lock or a request (writedata.c). */
     @Tag("long")
-    @Test
-    void keepsABufferedAppendWhoseWriteFailsRepeatedly() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsABufferedAppendWhoseWriteFailsRepeatedly(boolean beforeTakeover) throws Exception {
         awaitRecovery();
-        try (FileChannel one = FileChannel.open(first.resolve("failing.log"), CREATE, APPEND);
-                FileChannel other = FileChannel.open(second.resolve("failing.log"), APPEND)) {
+        String name = "failing-" + beforeTakeover;
+        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
+                + " add rule ip fault out tcp dport 9422 reject with tcp reset;"
+                + " add rule ip fault out tcp dport 9421 @ih,0,32 436 counter"; // WRITE_CHUNK_END
+        try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
+                FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {
             append(one, "0\n").force(true);
-            freezeChunkservers();
+            assertThat(cluster.on("client1", "nft", rules)).isEqualTo(new Commands.Result(0, ""));
             append(one, "1\n");
+            awaitCountedPackets("client1", beforeTakeover ? 9 : 1, "failures of the first append");
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             cluster.awaitLeaderAbove(epoch);
-            String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                    + " add rule ip fault out tcp dport 9422 reject with tcp reset;"
-                    + " add rule ip fault out tcp dport 9421 @ih,0,32 436 counter"; // WRITE_CHUNK_END
-            assertThat(cluster.on("client1", "nft", rules)).isEqualTo(new Commands.Result(0, ""));
 
             Future<FileChannel> later = start(() -> append(other, "2\n"));
-            thawChunkservers();
-            awaitCountedPackets("client1", 6, "six failures of the first append");
+            awaitCountedPackets("client1", beforeTakeover ? 10 : 8, "further failures");
             revertFault("client1");
 
             result(later).force(true);
             one.force(true);
         }
-        assertThat(second.resolve("failing.log")).hasContent("0\n1\n2\n");
+        assertThat(second.resolve(name)).hasContent("0\n1\n2\n");
     }
 
     /**

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -72,6 +73,23 @@ final class BufferedWrites {
 
     private final Map<Long, List<Write>> byInode = new HashMap<>();
     private final Set<Long> timedOut = new HashSet<>();
+
+    /** By inode, when a client that was sleeping at the takeover has certainly retried its write. */
+    private final Map<Long, Long> asleepUntil = new HashMap<>();
+
+    BufferedWrites(InheritedState inherited, long now) {
+        inherited.sleepingWrites().forEach((inode, sleep) -> asleepUntil.put(inode, now + sleep.toNanos()));
+    }
+
+    /** Returns whether a write to the file may be the retry of one that failed before the takeover. */
+    boolean awaitsRetry(long inode) {
+        return asleepUntil.containsKey(inode);
+    }
+
+    /** Stops waiting for retries in the files whose reservations the master knows. */
+    void reservationsKnown(LongPredicate isKnown) {
+        asleepUntil.keySet().removeIf(isKnown::test);
+    }
 
     /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent, long now) {
@@ -145,12 +163,14 @@ final class BufferedWrites {
     }
 
     void suspended(Suspension suspension) {
+        asleepUntil.replaceAll((_, until) -> suspension.extend(until, RETRY_WINDOW));
         byInode.values().stream()
                 .flatMap(List::stream)
                 .forEach(write -> write.expiresAt = suspension.extend(write.expiresAt, RETRY_WINDOW));
     }
 
     void expire(long now) {
+        asleepUntil.values().removeIf(until -> now - until >= 0);
         byInode.forEach((inode, writes) -> {
             if (writes.stream().anyMatch(write -> !write.requested && !write.ended && now - write.expiresAt >= 0)) {
                 timedOut.add(inode);
@@ -163,7 +183,7 @@ final class BufferedWrites {
     }
 
     boolean affects(long inode) {
-        return byInode.containsKey(inode);
+        return byInode.containsKey(inode) || awaitsRetry(inode);
     }
 
     boolean hasWritesOf(long session) {
@@ -171,13 +191,15 @@ final class BufferedWrites {
     }
 
     Stream<String> describe() {
-        return byInode.entrySet().stream()
+        Stream<String> writes = byInode.entrySet().stream()
                 .flatMap(file -> file.getValue().stream()
                         .map(write -> "session " + write.session + " to end its write to inode " + file.getKey()));
+        return Stream.concat(
+                writes, asleepUntil.keySet().stream().map(inode -> "a possible retry of a write to inode " + inode));
     }
 
     boolean isEmpty() {
-        return byInode.isEmpty();
+        return byInode.isEmpty() && asleepUntil.isEmpty();
     }
 
     private void track(Slot slot, Write write, long now) {

@@ -35,7 +35,7 @@ public final class RecoveryPolicy {
     private final ResentCreates resentCreates;
     private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
-    private final BufferedWrites bufferedWrites = new BufferedWrites();
+    private final BufferedWrites bufferedWrites;
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
     private boolean handingOver;
@@ -60,6 +60,7 @@ public final class RecoveryPolicy {
         this.sessions = new Sessions(outage, now);
         this.resent = new ResentRequests(inherited.changes(), sessions, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
+        this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
@@ -68,6 +69,7 @@ public final class RecoveryPolicy {
     /** Records that the master has all append reservations of these sessions, so that no append waits for them. */
     public void reservationsCarriedOver(Set<Long> ofSessions) {
         scheduler.reservationsCarriedOver(ofSessions);
+        bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
     }
 
     /** Records that the previous master sent the replies to all changes in the changelog before it stopped. */
@@ -364,7 +366,9 @@ public final class RecoveryPolicy {
         boolean wasLocked = slot.isPresent() && inheritedLocks.requested(session, packet, slot.get());
         boolean catchingUp = false;
         if (packet.type() == Messages.WRITE_CHUNK) {
-            catchingUp = wasLocked || sessions.isCatchingUp(session, now);
+            catchingUp = wasLocked
+                    || sessions.isCatchingUp(session, now)
+                    || bufferedWrites.awaitsRetry(Messages.inode(packet));
         } else if (packet.type() == Messages.WRITE_CHUNK_END && !locks.isHeld(session, Messages.endedChunk(packet))) {
             // The master does not check which session ends a write, so this request must not overlap another session's
             // lock on the chunk.

@@ -1,11 +1,15 @@
 package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -55,8 +59,13 @@ final class ChunkLockTracker implements Tracker {
     /** No chunk has this id. */
     private static final long UNTRACKED_CHUNKS = 0;
 
-    /** @param length the length to which the write extended its file, or 0 */
-    private record WriteEnd(long seconds, long length) {}
+    /**
+     * The last end of a write to a chunk.
+     *
+     * @param length the length to which the write extended its file, or 0
+     * @param sleep how long a client sleeps afterwards at most, if the write has failed
+     */
+    private record WriteEnd(long seconds, long length, Duration sleep) {}
 
     private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, WriteEnd> ends = new LinkedHashMap<>(); // oldest first
@@ -117,7 +126,9 @@ final class ChunkLockTracker implements Tracker {
                 onLengthChanged(entry.number(0), entry.number(1));
                 // Only a truncation sets the modification time here (matoclserv.c, matoclserv_fuse_write_chunk_end).
                 if (entry.arguments().size() > 2 && entry.number(2) != 0) {
-                    recordRecent(RecentWrite.ofTruncation(entry.number(0), entry.number(1)), entry.timestampSeconds());
+                    recordRecent(
+                            RecentWrite.ofTruncation(entry.number(0), entry.number(1)),
+                            new WriteEnd(entry.timestampSeconds(), 0, Duration.ZERO));
                 }
             }
             case "REPAIR" -> onLengthChanged(entry.number(0), 0);
@@ -183,12 +194,40 @@ final class ChunkLockTracker implements Tracker {
 
     private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
-            recordRecent(recentWrite(lock), seconds);
+            recordRecent(recentWrite(lock), new WriteEnd(seconds, lastLength, possibleSleep(lock)));
         }
     }
 
-    private void recordRecent(RecentWrite write, long seconds) {
-        ends.putLast(write, new WriteEnd(seconds, lastLength));
+    /**
+     * A failed append does not extend its file, and the client sleeps one step longer than before this attempt. An
+     * overwrite looks the same.
+     */
+    private Duration possibleSleep(ChunkLock lock) {
+        WriteEnd previous = ends.get(recentWrite(lock));
+        if (lastLength != 0 || previous == null || previous.length != 0 || lock.cause() == ChunkLock.Cause.TRUNCATE) {
+            return Duration.ZERO;
+        }
+        long pauseSeconds = lock.lockedUntilSeconds() - LOCK_SECONDS - previous.seconds;
+        if (pauseSeconds > RECENT_SECONDS) {
+            return Duration.ZERO;
+        }
+        return MooseConstants.RETRY_STEP.plusSeconds(pauseSeconds + 1); // Entries have whole seconds.
+    }
+
+    /** See {@link InheritedState#sleepingWrites}. The time since the last entry is not deducted. */
+    Map<Long, Duration> sleepingWrites(long lastEntrySeconds) {
+        Map<Long, Duration> sleeps = new HashMap<>();
+        ends.forEach((write, end) -> {
+            Duration remaining = end.sleep.minusSeconds(Math.max(0, lastEntrySeconds - end.seconds - 1));
+            if (remaining.isPositive()) {
+                sleeps.merge(write.inode(), remaining, BinaryOperator.maxBy(Comparator.naturalOrder()));
+            }
+        });
+        return sleeps;
+    }
+
+    private void recordRecent(RecentWrite write, WriteEnd end) {
+        ends.putLast(write, end);
         if (ends.size() > MAX_RECENT_WRITES) {
             ends.pollFirstEntry();
         }

@@ -78,6 +78,7 @@ public final class InheritedState {
     private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
     private final RecentChanges changes;
+    private final Map<Long, Duration> sleepingWrites;
 
     /**
      * Copies the collections.
@@ -93,7 +94,7 @@ public final class InheritedState {
             Set<Long> sessions,
             OpenFiles openFiles,
             Map<Creation, Long> creations) {
-        this(writes, recentWrites, sessions, openFiles, creations, RecentChanges.NONE);
+        this(writes, recentWrites, sessions, openFiles, creations, RecentChanges.NONE, Map.of());
     }
 
     private InheritedState(
@@ -102,7 +103,9 @@ public final class InheritedState {
             Set<Long> sessions,
             OpenFiles openFiles,
             Map<Creation, Long> creations,
-            RecentChanges changes) {
+            RecentChanges changes,
+            Map<Long, Duration> sleepingWrites) {
+        this.sleepingWrites = Map.copyOf(sleepingWrites);
         this.changes = changes;
         this.writes = List.copyOf(writes);
         this.sessions = Set.copyOf(sessions);
@@ -113,7 +116,17 @@ public final class InheritedState {
 
     /** Returns a copy with these {@link #changes}. */
     public InheritedState with(RecentChanges recent) {
-        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, recent);
+        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, recent, sleepingWrites);
+    }
+
+    /** Returns a copy with these {@link #sleepingWrites}. */
+    public InheritedState withSleepingWrites(Map<Long, Duration> sleeps) {
+        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, changes, sleeps);
+    }
+
+    /** Returns, by inode, for how long after the takeover a client may sleep before it retries a failed append. */
+    public Map<Long, Duration> sleepingWrites() {
+        return sleepingWrites;
     }
 
     /** Returns the last changes that must not be executed again. */

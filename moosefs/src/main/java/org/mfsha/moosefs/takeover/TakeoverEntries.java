@@ -272,6 +272,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet());
         return new InheritedState(
                         writes, recent, awaited, exact ? open::isOpen : (_, _) -> true, creations.inodes(sessions))
-                .with(changes.changes(sessions));
+                .with(changes.changes(sessions))
+                .withSleepingWrites(locks.sleepingWrites(lastSeconds));
     }
 }

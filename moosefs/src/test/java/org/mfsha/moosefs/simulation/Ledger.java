@@ -44,11 +44,18 @@ final class Ledger {
         long sleptAt;
         long wokeAt;
         boolean sleepsUncounted;
+        boolean refused;
+        boolean soleWriter;
 
         Change(OpenFile file, int cell, long value) {
             this.file = file;
             this.cell = cell;
             this.value = value;
+        }
+
+        /** The changelog shows the sleeps of a write that was never refused, and that no other mount interrupted. */
+        boolean isVisibleInChangelog() {
+            return !refused && soleWriter;
         }
 
         @Override
@@ -133,6 +140,10 @@ final class Ledger {
     void sleeps(Change change, int failures) {
         boolean counted = change.sleptAt > simulation.master().startedAt && simulation.settings.major() == 4;
         change.sleptAt = events.now();
+        change.soleWriter = simulation.mounts.stream()
+                        .filter(mount -> mount.hasOpen(change.file.inode))
+                        .count()
+                == 1;
         change.wokeAt = failures <= 2 ? 0 : events.now() + Mount.backoff(failures) + simulation.settings.oversleep();
         change.sleepsUncounted = failures > 2 && !counted;
     }
@@ -170,7 +181,9 @@ final class Ledger {
             return Optional.of("reported");
         }
         long takeoverAt = simulation.master().startedAt;
-        if (append.sleptAt < takeoverAt ? takeoverAt < append.wokeAt : append.sleepsUncounted) {
+        if (append.sleptAt < takeoverAt
+                ? takeoverAt < append.wokeAt && !append.isVisibleInChangelog()
+                : append.sleepsUncounted) {
             return Optional.of("its write had failed repeatedly");
         }
         return Optional.of("its stalled write lost its lock before the last takeover")

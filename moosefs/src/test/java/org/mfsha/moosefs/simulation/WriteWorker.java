@@ -52,6 +52,7 @@ final class WriteWorker {
         var fields = new Wire().u32(file.inode).u32(index).u8(mount.root ? Wire.CANUSERESERVESPACE : 0);
         mount.call(Wire.WRITE_CHUNK, file.inode, fields, reply -> {
             int status = reply.map(Wire::status).orElse(Wire.ENOENT);
+            buffered.forEach(change -> change.refused |= status != Wire.OK);
             if (status == Wire.OK) {
                 current = Optional.of(new Write(Location.of(reply.orElseThrow(), simulation.chunkservers)));
                 buffered.forEach(change -> change.lockedAt = events.now());

@@ -572,4 +572,18 @@ class TakeoverEntriesTest {
                 .extracting(OpenWrite::previousLength)
                 .containsExactly(length);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', textBlock = """
+            4300 ! 994|UNLOCK(77)
+            2300 ! 994|UNLOCK(77) 997|ACCESS(1)
+            0    ! 994|LENGTH(5,40,0) 994|UNLOCK(77)
+            """)
+    void expectsARetryAfterWritesThatDidNotExtendTheirFile(long millis, String end) throws Exception {
+        String attempts = "990|ACQUIRE(1,5) 990|WRITE(5,0,1,1):77 991|UNLOCK(77) 994|WRITE(5,0,0,1):77 ";
+        TakeoverEntries planner = plannerAfter(Map.of(), (attempts + end).split(" "));
+
+        assertThat(planWithProxy(planner).inherited().sleepingWrites().getOrDefault(5L, Duration.ZERO))
+                .hasMillis(millis);
+    }
 }
