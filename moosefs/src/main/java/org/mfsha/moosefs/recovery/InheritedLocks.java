@@ -93,7 +93,7 @@ final class InheritedLocks {
     private final Set<Request> takeoversInFlight = new HashSet<>();
 
     /** The locks whose owners are no longer awaited, although they have not certainly aborted their writes. */
-    private final List<Lock> timedOut = new ArrayList<>();
+    private final Set<Lock> timedOut = new HashSet<>();
 
     private long stallPossibleUntil;
 
@@ -241,9 +241,11 @@ final class InheritedLocks {
         }
         List<Lock> due = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            boolean mayTimeOut = mayTimeOut(lock);
             lock.possibleOwners.removeIf(
-                    session -> sessions.isGone(session, now) && (mayTimeOut || !sessions.hasTimedOut(session, now)));
+                    session -> sessions.isGone(session, now) && !sessions.hasTimedOut(session, now));
+            if (mayTimeOut(lock) && lock.possibleOwners.removeIf(session -> sessions.hasTimedOut(session, now))) {
+                timedOut.add(lock); // The session may yet return, and is then no longer reported as absent.
+            }
             if (!lock.possibleOwners.isEmpty() && (now - lock.writeAbortedAt >= 0 || hasOwnerTimedOut(lock, now))) {
                 timedOut.add(lock);
                 lock.possibleOwners = SessionSet.empty();
