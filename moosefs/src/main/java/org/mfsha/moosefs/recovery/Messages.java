@@ -199,6 +199,16 @@ final class Messages {
                         .array());
     }
 
+    /** Removes the index from a WRITE_CHUNK_END. The master then announces only a new length. */
+    static Packet withoutNotification(Packet end) {
+        return new Packet(
+                WRITE_CHUNK_END,
+                ByteBuffer.allocate(25)
+                        .put(end.payload(), 0, 16)
+                        .put(end.payload(), 20, 9)
+                        .array());
+    }
+
     /** Returns whether mfsmount retries a write request after this reply (writedata.c, write_worker). */
     static boolean isRetriedByClient(Packet reply) {
         return status(reply) != OK && !FATAL_WRITE_STATUSES.contains(status(reply));

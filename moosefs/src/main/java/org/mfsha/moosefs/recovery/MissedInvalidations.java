@@ -45,6 +45,15 @@ final class MissedInvalidations {
         }
     }
 
+    /**
+     * Returns the message to send for a WRITE_CHUNK_END. If it is resent after another write has duplicated its chunk,
+     * the master would direct the other mounts to the snapshot's chunk (matoclserv.c, matoclserv_fuse_write_chunk_end).
+     */
+    Packet forwardEnd(Packet end) {
+        boolean replaced = chunks.getOrDefault(Messages.endedSlot(end), 0L) > Messages.endedChunk(end);
+        return replaced ? Messages.withoutNotification(end) : end;
+    }
+
     /** Returns the invalidations for a session that has just reconnected. */
     List<Packet> of(long session) {
         return chunks.entrySet().stream()

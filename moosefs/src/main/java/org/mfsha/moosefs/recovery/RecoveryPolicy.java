@@ -63,7 +63,8 @@ public final class RecoveryPolicy {
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.resentCreates = new ResentCreates(inherited, sessions);
-        this.scheduler = new RequestScheduler(inherited, sessions, inheritedLocks, locks, bufferedWrites, now);
+        this.scheduler = new RequestScheduler(
+                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, now);
     }
 
     /** Records that the master has all append reservations of these sessions, so that no append waits for them. */

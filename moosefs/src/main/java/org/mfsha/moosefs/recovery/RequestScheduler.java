@@ -40,6 +40,7 @@ final class RequestScheduler {
     private final InheritedLocks inheritedLocks;
     private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
+    private final MissedInvalidations invalidations;
     private final Set<Request> delayed = new LinkedHashSet<>();
     private final Set<Slot> contended = new HashSet<>();
     private final Map<Long, Long> reconnectingUntil = new HashMap<>();
@@ -55,6 +56,7 @@ final class RequestScheduler {
             InheritedLocks inheritedLocks,
             ChunkLocks locks,
             BufferedWrites bufferedWrites,
+            MissedInvalidations invalidations,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
@@ -62,6 +64,7 @@ final class RequestScheduler {
         this.inheritedLocks = inheritedLocks;
         this.locks = locks;
         this.bufferedWrites = bufferedWrites;
+        this.invalidations = invalidations;
         if (inherited.writes().stream().anyMatch(write -> write.shared())) {
             snapshotReads.enable();
         }
@@ -268,6 +271,8 @@ final class RequestScheduler {
         } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
             inheritedLocks.snapshotForwarded();
             snapshotReads.enable();
+        } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
+            packet = invalidations.forwardEnd(packet);
         } else if (request.type == Messages.READ_CHUNK) {
             packet = snapshotReads.forward(request, now);
         } else if (request.type == Messages.TRUNCATE && Messages.reservesAppend(packet)) {

@@ -17,6 +17,7 @@ import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 import static org.mfsha.moosefs.recovery.Scenario.inherited;
 import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -237,5 +238,24 @@ final class InheritedLocksTest {
         lossy.advance(1_000);
 
         connected.assertMasterReceived(unlock());
+    }
+
+    @Test
+    void aResentEndDoesNotAnnounceAChunkThatHasBeenReplaced() {
+        var unlocked = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount late = unlocked.reconnect(1);
+        Mount writer = unlocked.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK + 1, 2));
+
+        late.clientSends(writeEnd(1, FILE, CHUNK, 100, 100));
+
+        byte[] withoutIndex = ByteBuffer.allocate(25)
+                .putInt(1)
+                .putLong(CHUNK)
+                .putInt(FILE)
+                .putLong(100)
+                .array();
+        late.assertMasterReceived(new Packet(END, withoutIndex));
     }
 }

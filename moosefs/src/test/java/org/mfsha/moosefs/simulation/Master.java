@@ -374,7 +374,7 @@ final class Master {
                     false,
                     hasRange ? in.getInt(29) : 0,
                     hasRange ? in.getInt(33) : 0);
-        } else {
+        } else if (Wire.id(request.packet) < 0) {
             simulation.ledger.lockReleased(inode);
         }
     }
