@@ -74,6 +74,7 @@ final class Ledger {
     private final Set<Integer> exemptFiles = new HashSet<>();
     private final Set<Integer> splitVersions = new HashSet<>();
     private final Set<Long> duplicates = new HashSet<>();
+    private final Set<Integer> appended = new HashSet<>();
     private final Set<Cell> overwritten = new HashSet<>();
     private final Set<Cell> torn = new HashSet<>();
     private final Set<Long> reportedInodes = new HashSet<>();
@@ -151,6 +152,7 @@ final class Ledger {
     /** Two appends with the same offset overwrite each other, in either order. */
     Change append(OpenFile file, int cell) {
         simulation.count("appends");
+        appended.add(file.inode);
         for (Change earlier : history(file.inode, cell)) {
             Optional<String> excuse = excuseForOverwriting(earlier);
             require(
@@ -162,6 +164,10 @@ final class Ledger {
             excuse.ifPresent(reason -> simulation.count("appends overwritten: " + reason));
         }
         return add(file, cell, ++lastValue);
+    }
+
+    boolean isAppended(int inode) {
+        return appended.contains(inode);
     }
 
     private Optional<String> excuseForOverwriting(Change append) {

@@ -307,12 +307,14 @@ final class Master {
         int oldVersion = old == 0 ? 0 : metadata.chunk(old).version;
         long id = inPlace ? old : metadata.nextChunkId;
         int version = inPlace ? oldVersion + (needsCommand ? 1 : 0) : 1;
+        long owner = request.connection.mount.session;
         long lockedUntil = events.now() + Metadata.LOCK_TIMEOUT;
         log(inode, entry + ":" + id, state -> {
             state.place(inode, index, id);
             state.file(inode).length = Math.max(state.file(inode).length, index * CHUNK_BYTES);
             state.chunk(id).version = version;
             state.chunk(id).lockedUntil = lockedUntil;
+            state.chunk(id).owner = owner;
         });
         if (old == 0) {
             simulation.ledger.chunkCreated(inode, servers.size());
@@ -359,6 +361,15 @@ final class Master {
         if (!metadata.chunks.containsKey(id)) {
             refuse(request, id, Wire.NOCHUNK);
             return;
+        }
+        boolean extendedFile = in.limit() >= 37 && index * CHUNK_BYTES + in.getInt(29) + in.getInt(33) == length;
+        boolean inherited = metadata.chunk(id).lockedUntil - Metadata.LOCK_TIMEOUT < startedAt;
+        if (Wire.id(request.packet) > 0
+                && isLocked(id)
+                && inherited
+                && metadata.chunk(id).owner != request.connection.mount.session
+                && !(extendedFile && simulation.ledger.isAppended(inode))) {
+            simulation.ledger.exempt(inode, "a resent end released the lock of another write");
         }
         unlock(id);
         afterUnlock(id);

@@ -27,6 +27,9 @@ final class Metadata {
         int version = 1;
         int files;
         long lockedUntil = -1;
+
+        /** The session that locked it last. Only the model knows this. */
+        long owner;
     }
 
     final Map<Integer, File> files = new TreeMap<>();
