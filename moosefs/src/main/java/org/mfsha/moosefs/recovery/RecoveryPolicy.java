@@ -251,7 +251,10 @@ public final class RecoveryPolicy {
      * the takeover.
      */
     private boolean awaitsClients(long now) {
-        return !inheritedLocks.isEmpty() || !bufferedWrites.isEmpty() || awaitsResends(now);
+        return !inheritedLocks.isEmpty()
+                || !bufferedWrites.isEmpty()
+                || scheduler.delaysWriteEnd()
+                || awaitsResends(now);
     }
 
     private boolean awaitsResends(long now) {

@@ -132,6 +132,11 @@ final class RequestScheduler {
                         || request.type == Messages.CHECK);
     }
 
+    /** Returns whether the end of a write waits. After a handover, it would release another session's lock. */
+    boolean delaysWriteEnd() {
+        return delayed.stream().anyMatch(request -> request.type == Messages.WRITE_CHUNK_END);
+    }
+
     long delayedTotal() {
         return delayedTotal;
     }

@@ -12,6 +12,7 @@ import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
 import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.wire.Packet;
@@ -291,5 +292,24 @@ final class HandoverTest {
 
         operator.assertDelivered(status(466, 1, 0));
         assertThat(operator.handedOver).isTrue();
+    }
+
+    @Test
+    void doesNotStartWhileALateEndOfAWriteWaitsForAnotherSessionsLock() {
+        var switched = new Scenario(RecoveryFixtures.OPEN_IN_BOTH_SESSIONS);
+        switched.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        switched.registration(Scenario.FINISHED);
+        Mount late = switched.reconnect(1);
+        Mount writer = switched.reconnect(2);
+        writer.assertForwarded(ClientPackets.write(1, 5));
+        writer.assertDelivered(ClientPackets.chunkLocationReply(434, 1, 70, 2));
+        late.assertDelayed(ClientPackets.writeEnd(1, 5, 70));
+        switched.advance(5_000);
+        assertThat(switched.policy.isRecovered(switched.now)).isFalse();
+
+        writer.assertForwarded(ClientPackets.writeEnd(1, 5, 70));
+        writer.assertDelivered(status(436, 1, 0));
+
+        assertThat(switched.policy.isRecovered(switched.now)).isTrue();
     }
 }
