@@ -301,9 +301,11 @@ final class Ledger {
 
     void snapshotMade(int copy, int source) {
         simulation.count("snapshots");
-        if (releasedSinceTakeoverAt.containsKey(source)
-                && simulation.mounts.stream().anyMatch(Mount::wasCutOff)) {
-            exempt(source, "a snapshot followed the release of an absent mount's lock");
+        boolean released = releasedSinceTakeoverAt.containsKey(source);
+        if (simulation.mounts.stream()
+                .filter(mount -> mount.hasOpen(source))
+                .anyMatch(mount -> released ? mount.wasCutOff() : mount.hasOutstayedTimeout())) {
+            exempt(source, "a snapshot followed the timeout of an absent mount");
         }
         snapshotSources.put(copy, source);
     }
