@@ -8,7 +8,7 @@ package org.mfsha.moosefs.recovery;
  */
 record Suspension(long startedAt, long previousAt, long now) {
     /**
-     * Returns a deadline for a client after this step. Its clock stands still, so that frequent short suspensions do
+     * Returns a deadline for a client after this step. Its clock is stopped, so that frequent short suspensions do
      * not keep it from expiring. After a long one, TCP and the mount retry only after a delay that has grown as well.
      *
      * @param timeout the most time that the client can need from now

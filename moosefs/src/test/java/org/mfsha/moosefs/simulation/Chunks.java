@@ -187,7 +187,7 @@ final class Chunks {
      * Sends a command that gives the chunk its logged version.
      *
      * @param command changes a chunkserver's disk, and returns whether it succeeded
-     * @param completion is told whether a valid copy remains (chunk_operation_status)
+     * @param completion receives whether a valid copy remains (chunk_operation_status)
      */
     void command(long id, List<Chunkserver> servers, Predicate<Chunkserver> command, Consumer<Boolean> completion) {
         State state = state(id);

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.mfsha.moosefs.recovery.AppendRisks;
 
 /**
- * Records what applications were told, and checks each {@link Invariant} against it. It knows nothing of the policy
+ * Records the results of applications, and checks each {@link Invariant} against them. It uses nothing of the policy
  * except its reports. Each exception is plain MooseFS's behaviour, or listed in docs/reference/limitations.md.
  */
 final class Ledger {
