@@ -121,8 +121,14 @@ final class ChaosRun implements AutoCloseable {
                     ? OutageBounds.KEEPALIVED_MILLIS
                             * observation.leaderHistory().takeovers().size()
                     : 0;
+            long entries = lab.agents().stream()
+                    .flatMap(agent -> agent.nodes().stream())
+                    .mapToLong(AgentStatus.Node::positionVersion)
+                    .max()
+                    .orElse(0);
+            long coldStartMillis = OutageBounds.coldStartMillis(injected, entries);
             List<Violation> violations = new ArrayList<>(InvariantChecker.violations(
-                    observation, replayMillis + keepalivedMillis, observer.takeLocalErrors()));
+                    observation, replayMillis + coldStartMillis + keepalivedMillis, observer.takeLocalErrors()));
             descriptors
                     .verify()
                     .violations()

@@ -71,6 +71,12 @@ final class OutageBounds {
     /** The start of an agent on the lab's machine, and two seconds to join the leader. */
     private static final long REJOIN_MILLIS = 3000 + 2000;
 
+    /**
+     * mfsmaster alone replays an entry of the workloads in 5 microseconds ({@code mfsmaster restore}, 4.59.2). In the
+     * lab, both candidates do so at the same time.
+     */
+    private static final long REPLAY_MICROS_PER_ENTRY = 2 * 5;
+
     /** Part of every bound, so an operation that is not longer than this violates none. */
     static final long MACHINE_SLACK_MILLIS = 3000;
 
@@ -150,6 +156,17 @@ final class OutageBounds {
         boolean busy =
                 observation.faults().stream().anyMatch(fault -> fault.planned().kind() == FaultKind.MASTER_BUSY);
         return busy ? 12 * TimeUnit.NANOSECONDS.toMillis(observation.metadata().stallNanos()) : 0;
+    }
+
+    /**
+     * Returns the time to replay the workloads' changelog entries if the faults leave no hot standby, and otherwise 0.
+     *
+     * @param entries the number of entries since the start of the run, which usually has no later checkpoint
+     */
+    static long coldStartMillis(List<InjectedFault> faults, long entries) {
+        return faults.stream().anyMatch(OutageBounds::restartsAllAgents)
+                ? TimeUnit.MICROSECONDS.toMillis(entries * REPLAY_MICROS_PER_ENTRY)
+                : 0;
     }
 
     /** Returns whether the fault may reset a client's connection to an mfsmaster that keeps serving. */

@@ -278,6 +278,16 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void allowsForChangelogLengthOnlyIfNoStandbyStaysLoaded() {
+        assertThat(OutageBounds.coldStartMillis(
+                        scenario.observe(FaultKind.AGENTS_RESTARTED).faults(), 200_000))
+                .isEqualTo(2000);
+        assertThat(OutageBounds.coldStartMillis(
+                        scenario.observe(FaultKind.HOST_LOST).faults(), 200_000))
+                .isZero();
+    }
+
+    @Test
     void reportsOperationThatExceedsBoundWhileOthersProgress() {
         scenario.worstNanos = (OutageBounds.metadataMillis(
                                 scenario.observe(FaultKind.HOST_LOST).faults(), true, 0)
