@@ -30,7 +30,8 @@ import org.mfsha.moosefs.wire.Packet;
  *       a new lock. A chunk that is shared with a snapshot is copied instead, which does not fence the owner, so its
  *       lock is never taken over.
  *   <li>No possible owner remains, and the proxy unlocks the chunk. A session is ruled out when it sends a request for
- *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it is presumed dead.
+ *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it unmounts. A session that
+ *       does not reconnect may still reach the chunkservers, and would write into a later snapshot.
  * </ol>
  *
  * <p>A client that may be the owner is awaited until it has certainly aborted its write. That is shortened if it has
@@ -241,11 +242,7 @@ final class InheritedLocks {
         }
         List<Lock> due = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            lock.possibleOwners.removeIf(
-                    session -> sessions.isGone(session, now) && !sessions.hasTimedOut(session, now));
-            if (mayTimeOut(lock) && lock.possibleOwners.removeIf(session -> sessions.hasTimedOut(session, now))) {
-                timedOut.add(lock); // The session may yet return, and is then no longer reported as absent.
-            }
+            lock.possibleOwners.removeIf(sessions::hasUnmounted);
             if (!lock.possibleOwners.isEmpty() && (now - lock.writeAbortedAt >= 0 || hasOwnerTimedOut(lock, now))) {
                 timedOut.add(lock);
                 lock.possibleOwners = SessionSet.empty();

@@ -192,7 +192,11 @@ final class Sessions {
 
     /** Returns whether the session is presumed dead only because it has not reconnected in time. */
     boolean hasTimedOut(long id, long now) {
-        return isGone(id, now) && !get(id).unmounted;
+        return isGone(id, now) && !hasUnmounted(id);
+    }
+
+    boolean hasUnmounted(long id) {
+        return get(id).unmounted;
     }
 
     /** Returns whether the session is presumed dead. */

@@ -372,14 +372,12 @@ final class AppendReservationTest {
     }
 
     @Test
-    void reportsAnAppendAfterThePossibleOwnerOfALockHasReturnedTooLate() {
+    void awaitsThePossibleOwnerOfALockThatReturnsLate() {
         var scenario = new Scenario(Map.of((long) FILE, Set.of(1L)), openWrite(CHUNK, FILE, false));
         scenario.advance(20_000);
         Mount late = scenario.reconnect(1);
         scenario.advance(5_000);
 
-        late.assertForwarded(reserve(1, FILE));
-
-        assertThat(scenario.policy.appendRisks(scenario.now).inodes()).containsExactly((long) FILE);
+        late.assertDelayed(reserve(1, FILE));
     }
 }

@@ -20,6 +20,7 @@ import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -110,6 +111,19 @@ final class InheritedLocksTest {
         scenario.advance(5_000);
 
         second.assertMasterReceived();
+    }
+
+    @Test
+    void keepsLockOfAbsentOwnerUntilItHasCertainlyAbortedItsWrite() {
+        var absent = new Scenario(Map.of((long) FILE, Set.of(1L)), openWrite(CHUNK, FILE, false));
+        Mount other = absent.reconnect(2);
+        absent.registration(FINISHED);
+
+        absent.advance(80_000);
+        other.assertMasterReceived();
+
+        absent.advance(1_000);
+        other.assertMasterReceived(unlock());
     }
 
     @Test

@@ -301,12 +301,6 @@ final class Ledger {
 
     void snapshotMade(int copy, int source) {
         simulation.count("snapshots");
-        boolean released = releasedSinceTakeoverAt.containsKey(source);
-        if (simulation.mounts.stream()
-                .filter(mount -> mount.hasOpen(source))
-                .anyMatch(mount -> released ? mount.wasCutOff() : mount.hasOutstayedTimeout())) {
-            exempt(source, "a snapshot followed the timeout of an absent mount");
-        }
         snapshotSources.put(copy, source);
     }
 

@@ -144,11 +144,6 @@ final class Mount {
         return cutOffUntil > 0;
     }
 
-    /** Returns whether it has been cut off for so long that a proxy may have presumed it dead. */
-    boolean hasOutstayedTimeout() {
-        return cutOffUntil - lostMasterAt >= 13 * SECOND && events.now() - lostMasterAt >= 15 * SECOND;
-    }
-
     private boolean isCutOff() {
         return events.now() < cutOffUntil;
     }
