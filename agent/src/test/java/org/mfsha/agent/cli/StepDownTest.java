@@ -29,6 +29,7 @@ import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.PauseView;
 
 /** Tests {@code mfsha step-down} on node w1 against a control server that returns stubbed replies. */
@@ -79,29 +80,14 @@ final class StepDownTest {
 
     private static Status status(String role, boolean hot, Optional<String> leader, String... reachable) {
         List<NodeStatus> nodes = List.of("m1", "m2", "w1").stream()
-                .map(name -> node(
-                        name, role, hot, name.equals("w1") || List.of(reachable).contains(name)))
+                .map(name -> StatusExamples.node(
+                        name,
+                        NodeKind.CANDIDATE,
+                        Role.parse(role),
+                        hot,
+                        name.equals("w1") || List.of(reachable).contains(name)))
                 .toList();
         return StatusExamples.of("w1", leader, "no hot standby", 2, nodes, List.of());
-    }
-
-    private static NodeStatus node(String name, String role, boolean hot, boolean reachable) {
-        Optional<Long> none = Optional.empty();
-        return new NodeStatus(
-                name,
-                "candidate",
-                Role.parse(role),
-                reachable,
-                hot,
-                Optional.empty(),
-                2,
-                Optional.empty(),
-                none,
-                Optional.empty(),
-                none,
-                none,
-                List.of(),
-                Optional.empty());
     }
 
     @ParameterizedTest

@@ -29,11 +29,6 @@ final class Attempts {
     private boolean delayed;
     private boolean isFinal;
     private boolean deniedSpace;
-    private long forwardedAt;
-
-    Attempts(long arrivedAt) {
-        this.forwardedAt = arrivedAt;
-    }
 
     /** Records that the request waits in the proxy, and returns whether it does so for the first time. */
     boolean delay() {
@@ -42,13 +37,7 @@ final class Attempts {
         return first;
     }
 
-    /** Returns when the request was last forwarded, or else when it arrived. */
-    long forwardedAt() {
-        return forwardedAt;
-    }
-
-    void forwarded(Registration.Progress registration, long now) {
-        forwardedAt = now;
+    void forwarded(Registration.Progress registration) {
         isFinal = registration.finished() && registration.spaceKnown();
     }
 

@@ -220,7 +220,7 @@ public final class Client {
                 .filter(request -> request.isInFlight())
                 .map(request -> "the reply to a request of session " + session + " (type " + request.packet.type()
                         + request.slot.map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
-                        + Duration.ofNanos(now - request.attempts.forwardedAt()).toMillis() + " ms ago)");
+                        + Duration.ofNanos(now - request.forwardedAt()).toMillis() + " ms ago)");
     }
 
     void add(Request request) throws ProtocolException {
@@ -304,11 +304,10 @@ public final class Client {
         }
         boolean overdue = now - handoverDueAt.orElseThrow() >= HANDOVER_TIMEOUT;
         List<Request> inFlight = requests.values().stream()
-                .filter(request -> request.isInFlight()
-                        && (isKnown(request) || now - request.attempts.forwardedAt() < REPLY_TIMEOUT))
-                .filter(request -> !(overdue
-                        && request.slot.isPresent()
-                        && now - request.attempts.forwardedAt() >= DRAIN_INTERVAL))
+                .filter(request ->
+                        request.isInFlight() && (isKnown(request) || now - request.forwardedAt() < REPLY_TIMEOUT))
+                .filter(request ->
+                        !(overdue && request.slot.isPresent() && now - request.forwardedAt() >= DRAIN_INTERVAL))
                 .toList();
         if (inFlight.isEmpty() && interruptsInFlight <= 0) {
             return handOver();
@@ -329,7 +328,7 @@ public final class Client {
      */
     private boolean isLastDrainStillBlocked() {
         return requests.values().stream()
-                .anyMatch(request -> request.isInFlight() && request.attempts.forwardedAt() - drainStartedAt <= 0);
+                .anyMatch(request -> request.isInFlight() && request.forwardedAt() - drainStartedAt <= 0);
     }
 
     private static boolean isKnown(Request request) {

@@ -151,7 +151,7 @@ public final class RecoveryPolicy {
         if (!client.isHandedOver()) {
             Request request = Request.opaque(client, head, now);
             track(request, now);
-            request.setInFlight(true);
+            request.forwarded(now);
         }
         return !client.isHandedOver();
     }
@@ -401,7 +401,7 @@ public final class RecoveryPolicy {
     }
 
     private void onReply(Request request, Packet reply, long now) {
-        request.setInFlight(false);
+        request.answered();
         if (request.truncates()) {
             missedInvalidations.truncated(request, reply);
             request.client.truncated(Messages.inode(request.packet));

@@ -26,6 +26,7 @@ final class Request {
 
     final Attempts attempts;
     private boolean inFlight;
+    private long forwardedAt;
 
     Request(Client client, Packet packet, int type, Optional<Slot> slot, boolean catchingUp, long now) {
         this.client = client;
@@ -35,11 +36,17 @@ final class Request {
         this.slot = slot;
         this.catchingUp = catchingUp;
         this.arrivedAt = now;
-        this.attempts = new Attempts(now);
+        this.attempts = new Attempts();
     }
 
     static Request opaque(Client client, Packet packet, long now) {
         return new Request(client, packet, OPAQUE, Optional.empty(), false, now);
+    }
+
+    /** Records that the request is on its way to the master. */
+    void forwarded(long now) {
+        inFlight = true;
+        forwardedAt = now;
     }
 
     /** Sends the request, or a query with its id, to the master. */
@@ -48,9 +55,13 @@ final class Request {
         client.endpoint.toMaster(message);
     }
 
-    /** Records that the caller has forwarded the request itself, or that the master has replied. */
-    void setInFlight(boolean isInFlight) {
-        inFlight = isInFlight;
+    void answered() {
+        inFlight = false;
+    }
+
+    /** Returns when the request itself was last forwarded. Queries with its id do not count. */
+    long forwardedAt() {
+        return forwardedAt;
     }
 
     boolean isInFlight() {

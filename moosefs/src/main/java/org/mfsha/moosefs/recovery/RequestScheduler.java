@@ -261,7 +261,8 @@ final class RequestScheduler {
     }
 
     private void forward(Request request, long now) {
-        request.attempts.forwarded(registration, now);
+        request.forwarded(now);
+        request.attempts.forwarded(registration);
         Packet packet = request.packet;
         request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         if (request.type == Messages.WRITE_CHUNK) {

@@ -211,7 +211,8 @@ final class ChunkLockTracker implements Tracker {
         if (pauseSeconds > RECENT_SECONDS) {
             return Duration.ZERO;
         }
-        return MooseConstants.RETRY_STEP.plusSeconds(pauseSeconds + 1); // Entries have whole seconds.
+        Duration sleep = MooseConstants.RETRY_STEP.plusSeconds(pauseSeconds + 1); // Entries have whole seconds.
+        return sleep.compareTo(MooseConstants.MAX_RETRY_SLEEP) < 0 ? sleep : MooseConstants.MAX_RETRY_SLEEP;
     }
 
     /** See {@link InheritedState#sleepingWrites}. The time since the last entry is not deducted. */

@@ -93,15 +93,6 @@ public final class InheritedState {
             List<RecentWrite> recentWrites,
             Set<Long> sessions,
             OpenFiles openFiles,
-            Map<Creation, Long> creations) {
-        this(writes, recentWrites, sessions, openFiles, creations, RecentChanges.NONE, Map.of());
-    }
-
-    private InheritedState(
-            List<OpenWrite> writes,
-            List<RecentWrite> recentWrites,
-            Set<Long> sessions,
-            OpenFiles openFiles,
             Map<Creation, Long> creations,
             RecentChanges changes,
             Map<Long, Duration> sleepingWrites) {
@@ -112,16 +103,6 @@ public final class InheritedState {
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
-    }
-
-    /** Returns a copy with these {@link #changes}. */
-    public InheritedState with(RecentChanges recent) {
-        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, recent, sleepingWrites);
-    }
-
-    /** Returns a copy with these {@link #sleepingWrites}. */
-    public InheritedState withSleepingWrites(Map<Long, Duration> sleeps) {
-        return new InheritedState(writes, recentWrites, sessions, openFiles, creations, changes, sleeps);
     }
 
     /** Returns, by inode, for how long after the takeover a client may sleep before it retries a failed append. */

@@ -271,8 +271,12 @@ public final class TakeoverEntries implements AutoCloseable {
                                 < ABANDONED_AFTER_SECONDS)
                 .collect(Collectors.toUnmodifiableSet());
         return new InheritedState(
-                        writes, recent, awaited, exact ? open::isOpen : (_, _) -> true, creations.inodes(sessions))
-                .with(changes.changes(sessions))
-                .withSleepingWrites(locks.sleepingWrites(lastSeconds));
+                writes,
+                recent,
+                awaited,
+                exact ? open::isOpen : (_, _) -> true,
+                creations.inodes(sessions),
+                changes.changes(sessions),
+                locks.sleepingWrites(lastSeconds));
     }
 }

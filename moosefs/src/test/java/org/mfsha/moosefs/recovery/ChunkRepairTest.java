@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
+import org.mfsha.moosefs.takeover.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} handles a chunk whose version increase was interrupted by the takeover. */
@@ -28,7 +29,13 @@ final class ChunkRepairTest {
 
     private final Scenario scenario = new Scenario(
             new InheritedState(
-                    List.of(), List.of(new RecentWrite(CHUNK, FILE, 0)), Set.of(), (_, _) -> false, Map.of()),
+                    List.of(),
+                    List.of(new RecentWrite(CHUNK, FILE, 0)),
+                    Set.of(),
+                    (_, _) -> false,
+                    Map.of(),
+                    RecentChanges.NONE,
+                    Map.of()),
             true,
             Duration.ZERO);
     private final Mount mount = scenario.reconnect(1);

@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.RecentChanges;
 
 class ProxyMemoryTest {
     @Test
@@ -52,7 +53,8 @@ class ProxyMemoryTest {
         List<OpenWrite> writes = ids.stream()
                 .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout))
                 .toList();
-        var inherited = new InheritedState(writes, List.of(), Set.copyOf(ids), (_, _) -> true, Map.of());
+        var inherited = new InheritedState(
+                writes, List.of(), Set.copyOf(ids), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();
 

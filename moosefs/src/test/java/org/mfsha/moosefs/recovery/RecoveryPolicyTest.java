@@ -38,6 +38,7 @@ import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.Creation;
 import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
+import org.mfsha.moosefs.takeover.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -310,7 +311,14 @@ final class RecoveryPolicyTest {
         void invalidatesRecentlyWrittenChunksOfOpenFilesAfterTheRegistrationReply() {
             var recent = List.of(new RecentWrite(CHUNK, FILE, 0), new RecentWrite(71, 6, 0));
             var scenario = new Scenario(
-                    new InheritedState(List.of(), recent, Set.of(1L), (_, inode) -> inode == FILE, Map.of()),
+                    new InheritedState(
+                            List.of(),
+                            recent,
+                            Set.of(1L),
+                            (_, inode) -> inode == FILE,
+                            Map.of(),
+                            RecentChanges.NONE,
+                            Map.of()),
                     true,
                     Duration.ZERO);
             Mount mount = scenario.new Mount();

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.RecentChanges;
 import org.mfsha.moosefs.takeover.RecentChanges.Append;
 import org.mfsha.moosefs.takeover.RecentChanges.Exchange;
@@ -40,7 +41,9 @@ final class ResentRequestsTest {
                 Set.of(1L, 2L),
                 Map.of(new Name(9, "gone"), OptionalLong.empty(), new Name(9, "lock"), OptionalLong.of(2)),
                 Map.of(1L, 9L, 2L, 9L));
-        return new Scenario(Scenario.inherited(Map.of(), Map.of()).with(changes), true, Duration.ofMillis(600));
+        var inherited =
+                new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
+        return new Scenario(inherited, true, Duration.ofMillis(600));
     }
 
     private static Packet exchange(int id) {

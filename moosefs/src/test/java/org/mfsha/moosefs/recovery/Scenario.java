@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.InheritedState.Creation;
 import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -50,7 +51,9 @@ final class Scenario {
                 List.of(),
                 sessions,
                 (session, inode) -> openers.getOrDefault(inode, Set.of()).contains(session),
-                creations);
+                creations,
+                RecentChanges.NONE,
+                Map.of());
     }
 
     static OpenWrite openWrite(long chunk, long inode, boolean shared) {

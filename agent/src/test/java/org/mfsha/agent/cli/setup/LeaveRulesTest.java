@@ -35,22 +35,7 @@ final class LeaveRulesTest {
     }
 
     private static NodeStatus node(String name, NodeKind kind, boolean reachable) {
-        Optional<Long> none = Optional.empty();
-        return new NodeStatus(
-                name,
-                kind.label(),
-                Role.STANDBY,
-                reachable,
-                false,
-                Optional.empty(),
-                2,
-                Optional.empty(),
-                none,
-                Optional.empty(),
-                none,
-                none,
-                List.of(),
-                Optional.empty());
+        return StatusExamples.node(name, kind, Role.STANDBY, false, reachable);
     }
 
     /** Returns the reason for the refusal, or "allowed". */

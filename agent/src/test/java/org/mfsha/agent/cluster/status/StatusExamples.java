@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster.status;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.mfsha.core.NodeKind;
 
 /**
  * Creates status values for tests. When a component is added to {@link Status}, set its value here rather than in each
@@ -10,6 +11,26 @@ import java.util.Optional;
  */
 public final class StatusExamples {
     private StatusExamples() {}
+
+    /** Returns a node in epoch 2 that reports no optional values. */
+    public static NodeStatus node(String name, NodeKind kind, Role role, boolean hot, boolean reachable) {
+        Optional<Long> none = Optional.empty();
+        return new NodeStatus(
+                name,
+                kind.label(),
+                role,
+                reachable,
+                hot,
+                Optional.empty(),
+                2,
+                Optional.empty(),
+                none,
+                Optional.empty(),
+                none,
+                none,
+                List.of(),
+                Optional.empty());
+    }
 
     /**
      * Returns a status without a pause or takeover, in which the leader holds the virtual IP.

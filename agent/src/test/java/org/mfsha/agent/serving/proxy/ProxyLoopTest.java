@@ -34,6 +34,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration.Progress;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.RecentChanges;
 
 /**
  * Tests the I/O of the recovery proxy on ordinary loopback sockets. The test acts as both the clients and the master,
@@ -63,7 +64,8 @@ final class ProxyLoopTest implements ProxySockets {
         listener.configureBlocking(false);
         master = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
         master.setSoTimeout(TIMEOUT_MILLIS);
-        var inherited = new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of());
+        var inherited = new InheritedState(
+                List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), RecentChanges.NONE, Map.of());
         loop = new ProxyLoop(
                 this,
                 () -> prepared,
