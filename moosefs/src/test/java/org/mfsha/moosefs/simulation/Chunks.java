@@ -297,6 +297,9 @@ final class Chunks {
                     && best > 0
                     && Math.abs(best - chunk.version) == 1
                     && !master.isLocked(id)) {
+                if (best < chunk.version) {
+                    simulation.ledger.versionLowered(metadata, id);
+                }
                 master.logVersion(id, best);
                 state(id).needsNewVersion = true;
             }

@@ -95,7 +95,7 @@ final class Ledger {
             return;
         }
         if (splitVersions.contains(inode) && simulation.hasChunkserverFailed() && CONTENT.contains(invariant)) {
-            exempt(inode, "only an absent chunkserver executed a lost version change");
+            exempt(inode, "only an absent chunkserver executed an interrupted version change");
         }
         if (!exemptFiles.contains(inode)) {
             throw new Invariant.Violation(invariant, inode, detail.get());
@@ -255,6 +255,17 @@ final class Ledger {
                 exempt(inode, "no chunkserver executed a logged duplication");
             }
         }));
+    }
+
+    /** Records that mfsmaster itself has undone a logged version change, which an absent chunkserver may have. */
+    void versionLowered(Metadata metadata, long chunkId) {
+        if (!copies(chunkId, metadata.chunk(chunkId).version).isEmpty()) {
+            metadata.files.forEach((inode, file) -> {
+                if (file.chunks.containsValue(chunkId)) {
+                    splitVersions.add(inode);
+                }
+            });
+        }
     }
 
     /** Empties the caches that are known to be stale after a reconnection. */
