@@ -66,6 +66,10 @@ final class ChunkLocks {
         slots.put(owner, slot);
     }
 
+    boolean isUnlocked(Slot slot) {
+        return !locks.containsKey(slot);
+    }
+
     boolean isHeld(long session, long chunkId) {
         return slots.containsKey(new Owner(session, chunkId));
     }

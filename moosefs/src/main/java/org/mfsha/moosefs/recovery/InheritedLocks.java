@@ -70,7 +70,6 @@ final class InheritedLocks {
         private long writerGoneAt;
         private boolean shared;
         private boolean blocksReader;
-        private boolean blocksRepair;
         private boolean ending;
         private State state = State.HELD;
 
@@ -134,6 +133,11 @@ final class InheritedLocks {
                 .map(Lock::slot);
     }
 
+    /** Requests for a lock of unknown position wait in the master, so its end must not wait for them. */
+    boolean areAllLocated() {
+        return byChunk.values().stream().allMatch(lock -> lock.write.isLocated());
+    }
+
     boolean admits(Request request, Slot slot, long now) {
         Lock lock = bySlot.get(slot);
         if (lock == null || lock.state == State.RELEASED || request.type == Messages.WRITE_CHUNK_END) {
@@ -166,7 +170,6 @@ final class InheritedLocks {
             lock.state = State.HELD;
             if (request.attempts.isFinal()) {
                 // A copy is missing or outdated, which the master repairs only in an unlocked chunk.
-                lock.blocksRepair = true;
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
             }
         } else if (request.continuesWrite()) {
@@ -252,7 +255,7 @@ final class InheritedLocks {
                 remove(lock);
             } else if (lock.state == State.HELD
                     && !lock.ending
-                    && mayUnlock(lock, now)
+                    && mayUnlock(lock)
                     && (registration.finished() || lock.shared || lock.blocksReader)) {
                 due.add(lock);
             }
@@ -277,10 +280,9 @@ final class InheritedLocks {
         return !lock.shared;
     }
 
-    /** The write that waits for a repair fences the owner immediately afterwards. */
-    private static boolean mayUnlock(Lock lock, long now) {
-        return lock.possibleOwners.isEmpty()
-                || (lock.blocksRepair && canBeFenced(lock) && now - lock.writerGoneAt >= 0);
+    /** The master may replicate an unlocked chunk at once, and that copy would lack the owner's later data. */
+    private static boolean mayUnlock(Lock lock) {
+        return lock.possibleOwners.isEmpty();
     }
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */

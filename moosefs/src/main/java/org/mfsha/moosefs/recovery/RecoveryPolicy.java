@@ -375,9 +375,12 @@ public final class RecoveryPolicy {
                     || bufferedWrites.awaitsRetry(Messages.inode(packet));
         } else if (packet.type() == Messages.WRITE_CHUNK_END && !locks.isHeld(session, Messages.endedChunk(packet))) {
             // The master does not check which session ends a write, so this request must not overlap another session's
-            // lock on the chunk.
+            // lock on the chunk, nor a request whose lock the master may have set before it replies.
             long chunkId = Messages.endedChunk(packet);
             slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
+            if (slot.isEmpty() && inheritedLocks.areAllLocated()) {
+                slot = Optional.of(Messages.endedSlot(packet)).filter(locks::isUnlocked);
+            }
             catchingUp = now - startedAt < ChunkLocks.LOCK_TIMEOUT && inherited.isOpen(session, Messages.inode(packet));
         }
         return new Request(client, packet, packet.type(), slot, catchingUp, now);

@@ -81,7 +81,7 @@ final class InheritedLocksTest {
     }
 
     @Test
-    void unlocksAChunkThatTheMasterMustRepairAndKeepsItsAppendsWaiting() {
+    void unlocksAChunkThatTheMasterMustRepair() {
         scenario.registration(FINISHED);
         first.assertDelayed(write(1, FILE));
         first.assertDelayed(reserve(2, FILE));
@@ -98,6 +98,19 @@ final class InheritedLocksTest {
             first.assertDelivered(status(WRITE, 1, 45));
             scenario.advance(500);
         }
+        first.assertMasterReceived();
+    }
+
+    @Test
+    void keepsTheLockOfAChunkThatNeedsRepairWhileItsOwnerMayBeStalled() {
+        scenario.registration(Scenario.CHUNKSERVER_ABSENT);
+        first.assertDelayed(write(1, FILE));
+        scenario.advance(1_000);
+        first.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        first.assertDelivered(status(WRITE, 1, 45));
+
+        scenario.advance(70_000);
+
         first.assertMasterReceived();
     }
 
@@ -124,6 +137,22 @@ final class InheritedLocksTest {
 
         absent.advance(1_000);
         other.assertMasterReceived(unlock());
+    }
+
+    @Test
+    void delaysResentEndWhileTheMasterMayBeGrantingTheNextLock() {
+        var unlocked = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        Mount writer = unlocked.reconnect(1);
+        Mount resender = unlocked.reconnect(2);
+        writer.assertForwarded(write(1, FILE));
+
+        resender.assertDelayed(writeEnd(1, FILE, CHUNK));
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+        writer.assertForwarded(writeEnd(1, FILE, CHUNK));
+        resender.assertMasterReceived();
+
+        writer.assertDelivered(status(END, 1, 0));
+        resender.assertMasterReceived(writeEnd(1, FILE, CHUNK));
     }
 
     @Test

@@ -44,6 +44,10 @@ final class Ledger {
         long sleptAt;
         long wokeAt;
         boolean sleepsUncounted;
+
+        /** Whether it was asleep at a takeover without a trace, so that its retries look like new writes. */
+        boolean missed;
+
         boolean refused;
         boolean soleWriter;
 
@@ -136,10 +140,17 @@ final class Ledger {
 
     /**
      * Records that a write sleeps after a failure. The proxy cannot count the failures under an earlier master until it
-     * has seen one sleep, and MooseFS 3 does not show whether a write has failed.
+     * has seen one sleep after an evident failure.
+     *
+     * @param evident whether the master's reply or the end of the write shows the failure. An end does not with MooseFS
+     *     3, or after another mount has extended the file
      */
-    void sleeps(Change change, int failures) {
-        boolean counted = change.sleptAt > simulation.master().startedAt && simulation.settings.major() == 4;
+    void sleeps(Change change, int failures, long failingSince, boolean evident) {
+        long takeoverAt = simulation.master().startedAt;
+        boolean counted = change.sleptAt > takeoverAt
+                && simulation.settings.major() == 4
+                && (evident || failingSince > takeoverAt);
+        change.missed |= change.sleptAt < takeoverAt && takeoverAt < change.wokeAt && !change.isVisibleInChangelog();
         change.sleptAt = events.now();
         change.soleWriter = simulation.mounts.stream()
                         .filter(mount -> mount.hasOpen(change.file.inode))
@@ -189,7 +200,7 @@ final class Ledger {
         long takeoverAt = simulation.master().startedAt;
         if (append.sleptAt < takeoverAt
                 ? takeoverAt < append.wokeAt && !append.isVisibleInChangelog()
-                : append.sleepsUncounted) {
+                : append.sleepsUncounted || append.missed) {
             return Optional.of("its write had failed repeatedly");
         }
         return Optional.of("its stalled write lost its lock before the last takeover")
@@ -338,8 +349,12 @@ final class Ledger {
         long running = simulation.chunkservers.stream()
                 .filter(server -> server.failedAt < 0)
                 .count();
+        // One that was counted may have failed since, while another has yet to reconnect.
+        long failedSinceTakeover = simulation.chunkservers.stream()
+                .filter(server -> server.failedAt > simulation.master().startedAt)
+                .count();
         require(
-                copies >= Math.min(running, Chunks.GOAL),
+                copies >= Math.min(running, Chunks.GOAL - failedSinceTakeover),
                 Invariant.TWO_COPIES,
                 inode,
                 () -> "a chunk of inode " + inode + " is created with " + copies + " copy");

@@ -364,12 +364,18 @@ final class Master {
         }
         boolean extendedFile = in.limit() >= 37 && index * CHUNK_BYTES + in.getInt(29) + in.getInt(33) == length;
         boolean inherited = metadata.chunk(id).lockedUntil - Metadata.LOCK_TIMEOUT < startedAt;
+        boolean lockedByOther = isLocked(id) && metadata.chunk(id).owner != request.connection.mount.session;
         if (Wire.id(request.packet) > 0
-                && isLocked(id)
+                && lockedByOther
                 && inherited
-                && metadata.chunk(id).owner != request.connection.mount.session
                 && !(extendedFile && simulation.ledger.isAppended(inode))) {
             simulation.ledger.exempt(inode, "a resent end released the lock of another write");
+        }
+        if (hasIndex
+                && !request.connection.isProxied()
+                && request.connection.mount.wasCutOff()
+                && (lockedByOther || metadata.chunkAt(inode, index) != id)) {
+            simulation.ledger.exempt(inode, "an absent mount resent an end after the recovery");
         }
         unlock(id);
         afterUnlock(id);

@@ -25,6 +25,7 @@ final class WriteWorker {
     private final Deque<Ledger.Change> buffered = new ArrayDeque<>();
     private Optional<Write> current = Optional.empty();
     private int failures;
+    private long failingSince;
     private int staleConnections;
 
     WriteWorker(Simulation simulation, OpenFile file, int index) {
@@ -64,17 +65,18 @@ final class WriteWorker {
             } else if (reply.isEmpty()) {
                 file.fail("a write");
             } else {
-                retry();
+                retry(true);
             }
         });
     }
 
-    private void retry() {
+    private void retry(boolean evident) {
+        failingSince = failures == 0 ? events.now() : failingSince;
         if (++failures >= Mount.MAX_RETRIES) {
             file.fail("a write");
         } else {
             events.trace(file.inode, () -> mount + " sleeps for " + Mount.backoff(failures) / MILLI + " ms");
-            buffered.forEach(change -> simulation.ledger.sleeps(change, failures));
+            buffered.forEach(change -> simulation.ledger.sleeps(change, failures, failingSince, evident));
             mount.sleep(Mount.backoff(failures), this::lock);
         }
     }
@@ -197,17 +199,18 @@ final class WriteWorker {
             if (simulation.settings.major() == 4) {
                 fields.u32(firstSent * cellBytes).u32((lastSent - firstSent + 1) * cellBytes);
             }
-            mount.call(Wire.WRITE_CHUNK_END, file.inode, fields, reply -> ended(reply, succeeded));
+            boolean evident = ((long) index * cellsPerChunk + lastSent + 1) * cellBytes > length;
+            mount.call(Wire.WRITE_CHUNK_END, file.inode, fields, reply -> ended(reply, succeeded, evident));
         }
 
-        private void ended(Optional<Packet> reply, boolean succeeded) {
+        private void ended(Optional<Packet> reply, boolean succeeded, boolean evident) {
             if (reply.filter(found -> Wire.status(found) == Wire.OK).isEmpty()) {
                 file.fail("the end of a write");
                 return;
             }
             stored.forEach(change -> simulation.ledger.confirm(change));
             if (!succeeded) {
-                retry();
+                retry(evident);
             } else if (buffered.isEmpty()) {
                 file.workerFinished(index);
             } else {
