@@ -93,9 +93,12 @@ final class BufferedWrites {
 
     /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent, long now) {
-        Optional<Write> previous = byInode.getOrDefault(slot.inode(), List.of()).stream()
-                .filter(write -> write.session == session)
-                .max(Comparator.comparingInt(write -> write.followUps));
+        // A retry follows its own refusal. Otherwise several failing chunks would count as each other's follow-ups.
+        Optional<Write> previous = find(session, slot)
+                .filter(write -> write.refused)
+                .or(() -> byInode.getOrDefault(slot.inode(), List.of()).stream()
+                        .filter(write -> write.session == session)
+                        .max(Comparator.comparingInt(write -> write.followUps)));
         if (resent) {
             track(slot, new Write(session, slot.index(), 0, 0), now);
         } else if (previous.isPresent()) {

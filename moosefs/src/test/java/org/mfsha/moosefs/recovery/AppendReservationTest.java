@@ -17,6 +17,7 @@ import static org.mfsha.moosefs.recovery.Scenario.REGISTERING;
 import static org.mfsha.moosefs.recovery.Scenario.inherited;
 import static org.mfsha.moosefs.recovery.Scenario.openWrite;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -227,6 +228,29 @@ final class AppendReservationTest {
         scenario.advance(5_000);
 
         assertThat(appender.toMaster).hasSize(forwarded ? 1 : 0);
+    }
+
+    @Test
+    void waitsWhileTheWritesToSeveralChunksKeepBeingRefused() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        scenario.registration(Scenario.FINISHED);
+        Mount writer = scenario.reconnect(1);
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        // The other chunk's request is always in flight when one is repeated.
+        for (int attempt = 0; attempt < 40; attempt++) {
+            int index = 1 + attempt % 2;
+            Packet request = write(index, FILE);
+            ByteBuffer.wrap(request.payload()).putInt(8, index);
+            writer.assertForwarded(request);
+            if (attempt > 0) {
+                writer.assertDelivered(status(WRITE, 3 - index, 43));
+            }
+            scenario.advance(1_000);
+        }
+
+        appender.assertMasterReceived();
     }
 
     @Test
