@@ -215,9 +215,10 @@ final class InheritedLocks {
         }
     }
 
+    /** An append by the lock's owner would end beyond the length that the preceding write had logged. */
     private static boolean isRepeated(Packet end, Lock lock) {
         return Messages.writeResult(end) == Messages.WriteResult.APPENDED
-                && Messages.endedLength(end) == lock.write.previousLength();
+                && Messages.endedLength(end) <= lock.write.previousLength();
     }
 
     /** Records that someone other than its owner has unlocked the chunk. */

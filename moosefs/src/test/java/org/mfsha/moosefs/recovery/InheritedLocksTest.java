@@ -245,13 +245,14 @@ final class InheritedLocksTest {
         second.assertClientReceived();
     }
 
-    @Test
-    void keepsAwaitingTheOwnerAfterARepeatedEndOfThePrecedingWrite() {
+    @ParameterizedTest
+    @ValueSource(ints = {50, 100})
+    void keepsAwaitingTheOwnerAfterARepeatedEndOfAnEarlierWrite(int length) {
         var lock = new OpenWrite(CHUNK, FILE, 0, false, false, 100, Duration.ofSeconds(81), Duration.ofMinutes(2));
         var contended = new Scenario(OPEN_IN_BOTH_SESSIONS, lock);
         Mount previous = contended.reconnect(1);
         Mount owner = contended.reconnect(2);
-        previous.assertForwarded(writeEnd(1, FILE, CHUNK, 100, 100));
+        previous.assertForwarded(writeEnd(1, FILE, CHUNK, length, length));
         previous.assertDelivered(status(END, 1, 0));
         previous.assertDelayed(reserve(1, FILE));
         contended.advance(30_000);
