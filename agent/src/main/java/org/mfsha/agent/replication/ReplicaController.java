@@ -251,8 +251,9 @@ public final class ReplicaController
             throw new IOException("interrupted while scanning the replicas on disk", e);
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
-        var sync = new UnloggedStateSync(shared, cluster, launcher.saveRequest(), unmanagedMaster);
-        Workers.startVirtual("unlogged-state", sync::run);
+        new SessionListPoller(config).start("session-list", shared, cluster);
+        new RealSizeRefresher(shared, cluster, launcher.saveRequest(), unmanagedMaster)
+                .start("real-sizes", shared, cluster);
     }
 
     /** Sets the initial state from the newest replica directory that the agent found at startup. */

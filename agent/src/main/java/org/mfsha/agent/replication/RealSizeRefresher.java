@@ -1,0 +1,72 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.master.SaveRequest;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.wire.Route;
+
+/**
+ * Has a standby reloaded from a new checkpoint if its real sizes are stale, because it cannot derive them from the
+ * changelog. The standby can take over meanwhile. Not thread-safe.
+ */
+final class RealSizeRefresher implements HotStandbyTask {
+    private static final Logger LOG = System.getLogger(RealSizeRefresher.class.getName());
+
+    /** A node that was down may never learn that a recovery has ended. */
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(30);
+
+    private final SharedState shared;
+    private final Cluster cluster;
+    private final SaveRequest saveRequest;
+    private final UnmanagedMaster unmanagedMaster;
+    private final ReloadLimit reloads = new ReloadLimit();
+
+    RealSizeRefresher(SharedState shared, Cluster cluster, SaveRequest saveRequest, UnmanagedMaster unmanagedMaster) {
+        this.shared = shared;
+        this.cluster = cluster;
+        this.saveRequest = saveRequest;
+        this.unmanagedMaster = unmanagedMaster;
+    }
+
+    @Override
+    public void run(Standby standby) throws InterruptedException {
+        OptionalLong version = standby.checkpointForRealSizes();
+        if (version.isEmpty() || standby.isSuperseded() || !reloads.allows(BootClock.nanos()) || !maySave(standby)) {
+            return;
+        }
+        try {
+            Optional<Route> master = unmanagedMaster.sourceOf(standby).isPresent()
+                    ? Optional.of(Route.to(unmanagedMaster.metaloggerAddress()))
+                    : shared.followedLeader.map(FollowedLeader::route);
+            if (master.isPresent()
+                    && saveRequest
+                            .await(version.getAsLong(), master.get(), () -> maySave(standby))
+                            .filter(saved -> saved.version() >= version.getAsLong())
+                            .isPresent()) {
+                LOG.log(Level.INFO, "the standby will be reloaded, because the real sizes of files have changed");
+                standby.markSuperseded();
+                reloads.reloaded(BootClock.nanos());
+            }
+        } catch (IOException e) {
+            // An unreachable master is reported as a problem, and the next round tries again.
+            LOG.log(Level.DEBUG, "could not request a checkpoint for the real sizes: {0}", e.getMessage());
+        }
+    }
+
+    /** A save stops mfsmaster while it forks, which must not prolong a recovery. */
+    private boolean maySave(Standby standby) {
+        boolean recovering = standby.age().compareTo(RECOVERY_TIMEOUT) < 0
+                && cluster.history()
+                        .last()
+                        .filter(takeover -> takeover.recovery().isEmpty())
+                        .isPresent();
+        return !recovering && !cluster.isPaused() && shared.state.ifHot().equals(Optional.of(standby));
+    }
+}
