@@ -65,9 +65,7 @@ final class StepDownCommand implements Callable<Integer> {
                 status.synchronous().map(SynchronousStatus::standbys).equals(Optional.of(List.of(status.node())));
         out.println(status.node() + " can now be restarted"
                 + (isOnlyStandby
-                        ? ". Until its agent runs again, "
-                                + SynchronousStatus.withoutStandby(
-                                        config.master().synchronous())
+                        ? ". Until its agent runs again, " + SynchronousStatus.withoutStandby(config.synchronous())
                         : " safely"));
         out.flush();
         return ExitStatus.OK;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.config.Key;
 import org.mfsha.core.NodeId;
 
 /**
@@ -47,12 +48,12 @@ public record Cluster(
     public Optional<String> unsafeClockReason() {
         return ClockRules.danger(
                 peers.clockOffsets(members.cluster()),
-                Duration.ofSeconds(members.config().master().maxClockOffsetSeconds()));
+                Duration.ofSeconds(members.config().value(Key.MAX_CLOCK_OFFSET_SECONDS)));
     }
 
     /** Returns why this node's configuration prevents a takeover; empty if it does not. */
     public Optional<String> outdatedConfigReason() {
-        return health.outdatedConfigReason(members.config().master().synchronous());
+        return health.outdatedConfigReason(members.config().synchronous());
     }
 
     /**
@@ -63,8 +64,7 @@ public record Cluster(
     public Optional<String> impactOfLosing(NodeId node, String period) {
         List<NodeId> synchronous = view.synchronousNodes(); // Includes the leader.
         return Optional.of(period + ", "
-                        + SynchronousStatus.withoutStandby(
-                                members.config().master().synchronous()) + ".")
+                        + SynchronousStatus.withoutStandby(members.config().synchronous()) + ".")
                 .filter(_ -> synchronous.size() == 2
                         && synchronous.contains(node)
                         && !view.get().leader().equals(Optional.of(node)));

@@ -5,7 +5,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +19,6 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigEditor;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.config.ConfigSource;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.MemberSet;
@@ -115,7 +113,6 @@ public final class Members {
         List<Node> nodes = Stream.concat(memberSet.members().stream().map(Members::node), removedSelf)
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
-        Map<String, String> values = new HashMap<>(config.source().values());
         // This node's primary address must match the configuration, and it must still have a replica or none. A remote
         // standby becomes a candidate when a new cluster is forced on it.
         Node self = nodes.stream()
@@ -125,9 +122,7 @@ public final class Members {
                 .findFirst()
                 .orElse(old.self());
         var cluster = new ClusterConfig(self, nodes, old.agentPort(), old.election(), old.settleMillis());
-        values.putAll(configValues(cluster));
-        values.values().removeIf(String::isEmpty);
-        return config.withCluster(cluster, new ConfigSource(config.source().file(), values));
+        return config.withCluster(cluster, configValues(cluster));
     }
 
     private static Node node(Member member) {

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.core.MemberSet;
@@ -77,7 +78,7 @@ public final class PeerFilter implements MessageDispatcher.SenderFilter {
                         .filter(member -> member.kind().votes())
                         .map(Node::name)
                         .toList(),
-                config.timing().leaseMillis());
+                config.value(Key.LEASE_MILLIS));
         return Optional.ofNullable(peerHashes.get(new NodeId(node.name())))
                 .filter(settingsHash -> settingsHash == leaseHash || settingsHash == settingsWithNode.settingsHash())
                 .isPresent();

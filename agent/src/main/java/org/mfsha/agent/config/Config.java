@@ -2,32 +2,25 @@ package org.mfsha.agent.config;
 
 import java.net.Inet4Address;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.config.MasterPorts;
 
 /**
  * The complete, validated configuration of an agent. Immutable.
  *
  * @param cluster the membership and election mode
  * @param virtualIps the virtual IPs, with the primary one first; empty only on a witness
- * @param timing the election timeouts and intervals
- * @param master the mfsmaster settings; on a witness these paths need not exist
- * @param local mfsha's own paths and log level on this node
- * @param http the listen address of the HTTP server
- * @param archive the archive retention settings; unused on a witness
- * @param hooks the settings for the operator's hooks; unused on a witness
+ * @param masterPorts the ports in mfsmaster's configuration file
  * @param warnings settings that are valid but probably unintended; logged at startup
  * @param source the file and the values from which this configuration was read
  */
 public record Config(
         ClusterConfig cluster,
         List<VirtualIpConfig> virtualIps,
-        TimingConfig timing,
-        MasterConfig master,
-        LocalConfig local,
-        HttpConfig http,
-        ArchiveConfig archive,
-        HooksConfig hooks,
+        MasterPorts masterPorts,
         List<ConfigProblem> warnings,
         ConfigSource source) {
     public Config {
@@ -35,19 +28,40 @@ public record Config(
         warnings = List.copyOf(warnings);
     }
 
+    /** Returns the value of a setting, which is within the declared range. */
+    public <T> T value(Key<T> key) {
+        return source.value(key);
+    }
+
+    /** Returns the replication mode in effect. With external election, which has no quorum, {@code on} means off. */
+    public SynchronousStandbys.Mode synchronous() {
+        SynchronousStandbys.Mode mode = value(Key.SYNCHRONOUS);
+        return cluster.isExternal() && mode == SynchronousStandbys.Mode.ON ? SynchronousStandbys.Mode.OFF : mode;
+    }
+
+    /** Returns the paths and ports of mfsmaster. On a witness, these paths need not exist. */
+    public MasterConfig master() {
+        return source.master(masterPorts);
+    }
+
+    /** Returns mfsha's own paths on this node. */
+    public LocalConfig local() {
+        return source.local();
+    }
+
     /** Returns the primary virtual IP, the only one that chunkservers and the agent itself use. */
     public Optional<VirtualIpConfig> virtualIp() {
         return virtualIps.stream().findFirst();
     }
 
-    /** Returns the hosts that may read the metadata from the metalogger port: the nodes with a replica, and METALOGGERS. */
+    /** Returns the hosts that may connect to the metalogger port: the nodes with a replica, and METALOGGERS. */
     public List<Subnet> metadataReaders() {
         return Stream.concat(
                         cluster.nodes().stream()
                                 .filter(node -> node.kind().hasReplica())
                                 .flatMap(node -> node.addresses().ipv4().stream())
                                 .map(address -> new Subnet(address, Integer.SIZE)),
-                        master.metaloggers().stream())
+                        value(Key.METALOGGERS).stream())
                 .toList();
     }
 
@@ -56,27 +70,18 @@ public record Config(
         return virtualIps.stream().map(VirtualIpConfig::address).toList();
     }
 
-    /** Returns a copy with a different cluster configuration and source. */
-    public Config withCluster(ClusterConfig newCluster, ConfigSource newSource) {
-        return new Config(newCluster, virtualIps, timing, master, local, http, archive, hooks, warnings, newSource);
+    /** Returns a copy with a different membership, and with the settings that list it; an empty one is unset. */
+    public Config withCluster(ClusterConfig newCluster, Map<String, String> nodeLists) {
+        return new Config(newCluster, virtualIps, masterPorts, warnings, source.with(nodeLists));
     }
 
-    /** Creates a configuration that has no source file. */
-    public Config(
-            ClusterConfig cluster,
-            List<VirtualIpConfig> virtualIps,
-            TimingConfig timing,
-            MasterConfig master,
-            LocalConfig local,
-            HttpConfig http,
-            ArchiveConfig archive,
-            HooksConfig hooks,
-            List<ConfigProblem> warnings) {
-        this(cluster, virtualIps, timing, master, local, http, archive, hooks, warnings, ConfigSource.NONE);
+    /** Returns a copy with other values of reloadable keys. */
+    Config with(Map<String, String> values) {
+        return new Config(cluster, virtualIps, masterPorts, warnings, source.with(values));
     }
 
     /** Returns the paths that a restore needs. */
     public MasterFiles masterFiles() {
-        return new MasterFiles(local.dataPath(), master.program(), master.cfg());
+        return source.masterFiles();
     }
 }

@@ -32,30 +32,42 @@ final class ConfigChecks {
         this.warnings = warnings;
     }
 
-    void check(
-            List<Node> nodes,
-            Optional<Node> self,
-            List<VirtualIpConfig> virtualIps,
-            TimingConfig timing,
-            MasterConfig master,
-            LocalConfig local,
-            HooksConfig hooks,
-            ElectionMode election) {
+    void check(List<Node> nodes, Optional<Node> self, List<VirtualIpConfig> virtualIps, MasterConfig master) {
+        ElectionMode election = settings.value(Key.ELECTION);
+        LocalConfig local = settings.source().local();
+        checkPorts(master);
         checkNodes(nodes);
         checkVoters(nodes.stream().filter(node -> node.kind().votes()).toList(), election);
-        checkElectionMode(nodes, master, election);
-        checkTiming(timing);
+        checkElectionMode(nodes, election);
+        checkTiming();
         checkLocal(local);
         self.ifPresent(this::checkSelf);
         if (self.filter(node -> node.kind().hasReplica()).isPresent()) {
             checkMaster(master, local);
-            checkHooks(hooks);
+            checkHooks();
             virtualIps.forEach(virtualIp -> checkVirtualIp(virtualIp, virtualIp.equals(virtualIps.getFirst()), nodes));
             if (virtualIps.size() > 1 && election == ElectionMode.EXTERNAL) {
                 settings.report(
                         Key.VIRTUAL_IP,
                         "several virtual IPs are not supported with ELECTION = external",
                         "use one address, or set ELECTION = internal");
+            }
+        }
+    }
+
+    private void checkPorts(MasterConfig master) {
+        long httpPort = settings.value(Key.HTTP_PORT);
+        if (httpPort == settings.value(Key.AGENT_PORT)) {
+            settings.report(
+                    Key.HTTP_PORT,
+                    "HTTP_PORT and AGENT_PORT are both " + httpPort,
+                    "choose a different HTTP_PORT, or set it to 0 to disable HTTP");
+        }
+        for (Key<Long> key : List.of(Key.AGENT_PORT, Key.HTTP_PORT)) {
+            int port = settings.value(key).intValue();
+            if (master.ports().all().contains(port)) {
+                String remedy = "choose a different " + key + ", or change mfsmaster's ports in " + master.cfg();
+                settings.report(key, key + " = " + port + " conflicts with one of mfsmaster's ports", remedy);
             }
         }
     }
@@ -94,7 +106,7 @@ final class ConfigChecks {
         }
     }
 
-    private static Key keyOf(Node node) {
+    private static Key<?> keyOf(Node node) {
         return Key.listing(node.kind());
     }
 
@@ -113,7 +125,7 @@ final class ConfigChecks {
         }
     }
 
-    private void checkElectionMode(List<Node> nodes, MasterConfig master, ElectionMode election) {
+    private void checkElectionMode(List<Node> nodes, ElectionMode election) {
         if (election != ElectionMode.EXTERNAL) {
             if (settings.isSet(Key.SETTLE_MILLIS)) {
                 String message = "SETTLE_MILLIS is set, but it applies only to ELECTION = external";
@@ -129,12 +141,12 @@ final class ConfigChecks {
             String message = "remote standbys are not supported with ELECTION = external";
             settings.report(Key.REMOTE_STANDBYS, message, "remove REMOTE_STANDBYS, or set ELECTION = internal");
         }
-        if (master.failbackSeconds() > 0) {
+        if (settings.value(Key.FAILBACK_SECONDS) > 0) {
             String message = "FAILBACK_SECONDS is not supported with ELECTION = external";
             settings.report(
                     Key.FAILBACK_SECONDS, message, "remove it, and configure preemption in the failover manager");
         }
-        String mode = settings.text(Key.SYNCHRONOUS).orElseThrow();
+        String mode = settings.source().text(Key.SYNCHRONOUS);
         String cause = "SYNCHRONOUS = " + mode + " requires a quorum, and ELECTION = external does not use one";
         String remedy = "set SYNCHRONOUS = off or ELECTION = internal";
         if (mode.equals("strict")) {
@@ -144,31 +156,33 @@ final class ConfigChecks {
         }
     }
 
-    private void warn(Key key, String message, String remedy) {
+    private void warn(Key<?> key, String message, String remedy) {
         warnings.add(settings.problem(key, message, remedy).asWarning());
     }
 
-    private void checkTiming(TimingConfig timing) {
-        if (timing.renewMillis() * 3 > timing.leaseMillis()) {
-            String message = "RENEW_MILLIS = " + timing.renewMillis() + " is more than a third of LEASE_MILLIS = "
-                    + timing.leaseMillis() + ", so a single lost message would let the lease expire";
-            settings.report(Key.RENEW_MILLIS, message, "set it to " + timing.leaseMillis() / 3 + " or less");
+    private void checkTiming() {
+        long lease = settings.value(Key.LEASE_MILLIS);
+        long renew = settings.value(Key.RENEW_MILLIS);
+        long detection = settings.value(Key.DETECTION_MILLIS);
+        long driftMargin = settings.value(Key.DRIFT_MARGIN_MILLIS);
+        if (renew * 3 > lease) {
+            String message = "RENEW_MILLIS = " + renew + " is more than a third of LEASE_MILLIS = " + lease
+                    + ", so a single lost message would let the lease expire";
+            settings.report(Key.RENEW_MILLIS, message, "set it to " + lease / 3 + " or less");
         }
-        if (timing.detectionMillis() < timing.leaseMillis()) {
-            String message = "DETECTION_MILLIS = " + timing.detectionMillis() + " is less than LEASE_MILLIS = "
-                    + timing.leaseMillis() + ", so an election could start while the leader's lease is still valid";
-            settings.report(Key.DETECTION_MILLIS, message, "set it to " + timing.leaseMillis() + " or more");
+        if (detection < lease) {
+            String message = "DETECTION_MILLIS = " + detection + " is less than LEASE_MILLIS = " + lease
+                    + ", so an election could start while the leader's lease is still valid";
+            settings.report(Key.DETECTION_MILLIS, message, "set it to " + lease + " or more");
         }
-        if (timing.driftMarginMillis() * 2 > timing.leaseMillis()) {
-            String message =
-                    "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is more than half of LEASE_MILLIS";
+        if (driftMargin * 2 > lease) {
+            String message = "DRIFT_MARGIN_MILLIS = " + driftMargin + " is more than half of LEASE_MILLIS";
             settings.report(
                     Key.DRIFT_MARGIN_MILLIS,
                     message,
                     "set it to a tenth of LEASE_MILLIS, which covers clock rates that differ by 10 %");
-        } else if (timing.driftMarginMillis() * 100 < timing.leaseMillis()) {
-            String message =
-                    "DRIFT_MARGIN_MILLIS = " + timing.driftMarginMillis() + " is less than 1 % of LEASE_MILLIS";
+        } else if (driftMargin * 100 < lease) {
+            String message = "DRIFT_MARGIN_MILLIS = " + driftMargin + " is less than 1 % of LEASE_MILLIS";
             warn(
                     Key.DRIFT_MARGIN_MILLIS,
                     message,
@@ -189,7 +203,7 @@ final class ConfigChecks {
     private void checkLocal(LocalConfig local) {
         int bytes = local.controlSocket().toString().getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_SOCKET_PATH_BYTES) {
-            Key key = settings.isSet(Key.CONTROL_SOCKET) ? Key.CONTROL_SOCKET : Key.DATA_PATH;
+            Key<?> key = settings.isSet(Key.CONTROL_SOCKET) ? Key.CONTROL_SOCKET : Key.DATA_PATH;
             String message = "the control socket path " + local.controlSocket() + " is too long (" + bytes + " bytes)";
             settings.report(
                     key, message, "set CONTROL_SOCKET to a path of at most " + MAX_SOCKET_PATH_BYTES + " bytes");
@@ -225,8 +239,9 @@ final class ConfigChecks {
             String message = "the guard program " + local.guardProgram() + " is not an executable file";
             settings.report(Key.GUARD_PROGRAM, message, "reinstall mfsha, or run `make build` in a source tree");
         }
-        if (master.downloadBytesPerSecond() > 0 && master.downloadBytesPerSecond() < MIN_DOWNLOAD_BYTES_PER_SECOND) {
-            String message = "DOWNLOAD_BYTES_PER_SECOND = " + master.downloadBytesPerSecond() + " is less than 64 KiB";
+        long downloadRate = settings.value(Key.DOWNLOAD_BYTES_PER_SECOND);
+        if (downloadRate > 0 && downloadRate < MIN_DOWNLOAD_BYTES_PER_SECOND) {
+            String message = "DOWNLOAD_BYTES_PER_SECOND = " + downloadRate + " is less than 64 KiB";
             settings.report(Key.DOWNLOAD_BYTES_PER_SECOND, message, "use a value such as 10MiB, or 0 for no limit");
         }
         if (overlaps(master.dataPath(), local.dataPath())) {
@@ -239,11 +254,12 @@ final class ConfigChecks {
         }
     }
 
-    private void checkHooks(HooksConfig hooks) {
-        if (settings.isSet(Key.HOOKS_PATH) && !host.isDirectory(hooks.path())) {
+    private void checkHooks() {
+        Path path = settings.value(Key.HOOKS_PATH);
+        if (settings.isSet(Key.HOOKS_PATH) && !host.isDirectory(path)) {
             warn(
                     Key.HOOKS_PATH,
-                    "HOOKS_PATH " + hooks.path() + " is not a directory, so no hooks will run",
+                    "HOOKS_PATH " + path + " is not a directory, so no hooks will run",
                     "create the directory");
         }
     }

@@ -2,7 +2,7 @@ package org.mfsha.agent.config;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -23,7 +23,7 @@ final class ConfigParser {
     record Entry(int line, String value) {}
 
     /** Parses all lines and adds a problem for each invalid one. A key with an empty value is treated as not set. */
-    static Map<Key, Entry> parse(Path file, String text, List<ConfigProblem> problems) {
+    static Map<Key<?>, Entry> parse(Path file, String text, List<ConfigProblem> problems) {
         if (text.length() > MAX_CHARS) {
             problems.add(new ConfigProblem(
                     file,
@@ -32,7 +32,7 @@ final class ConfigParser {
                     "check that this is the mfsha configuration file"));
             return Map.of();
         }
-        Map<Key, Entry> entries = new EnumMap<>(Key.class);
+        Map<Key<?>, Entry> entries = new LinkedHashMap<>();
         List<String> lines = text.lines().toList();
         for (int index = 0; index < lines.size(); index++) {
             String line = lines.get(index).strip();
@@ -44,7 +44,7 @@ final class ConfigParser {
     }
 
     private static void parseLine(
-            Path file, int number, String line, Map<Key, Entry> entries, List<ConfigProblem> problems) {
+            Path file, int number, String line, Map<Key<?>, Entry> entries, List<ConfigProblem> problems) {
         Matcher matcher = DEFINITION.matcher(line);
         if (!matcher.matches()) {
             problems.add(new ConfigProblem(
@@ -59,7 +59,8 @@ final class ConfigParser {
                         () -> problems.add(unknownKey(file, number, name)));
     }
 
-    private static void add(Path file, Entry entry, Key key, Map<Key, Entry> entries, List<ConfigProblem> problems) {
+    private static void add(
+            Path file, Entry entry, Key<?> key, Map<Key<?>, Entry> entries, List<ConfigProblem> problems) {
         if (entry.value().isEmpty()) {
             return;
         }

@@ -1,28 +1,17 @@
 package org.mfsha.agent.config;
 
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import org.mfsha.core.NodeKind;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -33,11 +22,6 @@ import org.mfsha.moosefs.config.MasterPorts;
 public final class ConfigReader {
     /** The default path of the configuration file. */
     public static final Path DEFAULT_FILE = Path.of("/etc/mfs/mfsha.cfg");
-    /** The system property that holds the path of the guard program. The launcher sets it. */
-    public static final String GUARD_PROPERTY = "mfsha.guard";
-
-    private static final Path DEFAULT_GUARD = Path.of("/usr/lib/mfsha/mfsha-guard");
-    private static final String ANY_ADDRESS = "0.0.0.0";
 
     private final Host host;
 
@@ -67,30 +51,21 @@ public final class ConfigReader {
     public Config read(Path file, String text) throws ConfigException {
         List<ConfigProblem> problems = new ArrayList<>();
         Settings settings = new Settings(file, ConfigParser.parse(file, text, problems), problems);
-        List<Node> nodes = nodes(settings);
+        settings.validate(Key.ALL);
+        ConfigSource source = settings.source();
+        List<Node> nodes = source.nodes();
         Optional<Node> self = self(settings, nodes);
         List<VirtualIpConfig> virtualIps = VirtualIpSettings.parse(settings, self, host);
-        TimingConfig timing = timing(settings);
-        MasterConfig master = master(settings);
-        LocalConfig local = local(settings);
-        ArchiveConfig archive = archive(settings);
-        HooksConfig hooks = new HooksConfig(
-                settings.path(Key.HOOKS_PATH, defaultPath(Key.HOOKS_PATH)), settings.number(Key.HOOK_TIMEOUT_SECONDS));
+        MasterPorts ports = masterPorts(settings);
         List<ConfigProblem> warnings = new ArrayList<>();
-        int port = (int) settings.number(Key.AGENT_PORT);
-        HttpConfig http = http(settings, port);
-        checkPort(settings, Key.AGENT_PORT, port, master);
-        checkPort(settings, Key.HTTP_PORT, http.port(), master);
-        ElectionMode election = election(settings);
-        long settle = settings.number(Key.SETTLE_MILLIS);
-        new ConfigChecks(settings, host, warnings)
-                .check(nodes, self, virtualIps, timing, master, local, hooks, election);
+        new ConfigChecks(settings, host, warnings).check(nodes, self, virtualIps, source.master(ports));
         if (!problems.isEmpty() || self.isEmpty()) {
             throw new ConfigException(problems);
         }
-        ClusterConfig cluster = new ClusterConfig(self.get(), nodes, port, election, settle);
-        return new Config(
-                cluster, virtualIps, timing, master, local, http, archive, hooks, warnings, settings.source());
+        int port = source.value(Key.AGENT_PORT).intValue();
+        var cluster =
+                new ClusterConfig(self.get(), nodes, port, source.value(Key.ELECTION), source.value(Key.SETTLE_MILLIS));
+        return new Config(cluster, virtualIps, ports, warnings, source);
     }
 
     /**
@@ -104,7 +79,7 @@ public final class ConfigReader {
         String text = readText(file);
         Config reloaded = read(file, text);
         Settings settings = new Settings(file, ConfigParser.parse(file, text, new ArrayList<>()), new ArrayList<>());
-        List<ConfigProblem> problems = new ArrayList<>(Arrays.stream(Key.values())
+        List<ConfigProblem> problems = new ArrayList<>(Key.ALL.stream()
                 .filter(key -> !key.isReloadable() && differs(key, running, reloaded))
                 .map(key -> settings.problem(
                         key,
@@ -130,7 +105,7 @@ public final class ConfigReader {
      * agent from starting with it or, if there are none, the warnings.
      */
     public List<ConfigProblem> recheck(Config running) {
-        if (running.source().equals(ConfigSource.NONE)) {
+        if (running.source().file().equals(ConfigSource.NO_FILE)) {
             return running.warnings();
         }
         try {
@@ -145,11 +120,11 @@ public final class ConfigReader {
      * {@link #reload}.
      */
     public static List<String> changes(Config before, Config after) {
-        return Arrays.stream(Key.values())
+        return Key.ALL.stream()
                 .filter(key -> differs(key, before, after))
-                .map(key -> after.source().values().containsKey(key.name())
-                        ? key + " = " + after.source().values().get(key.name())
-                        : key + " is no longer set")
+                .map(key -> after.source().text(key).isEmpty()
+                        ? key + " is no longer set"
+                        : key + " = " + after.source().text(key))
                 .toList();
     }
 
@@ -157,21 +132,14 @@ public final class ConfigReader {
      * Returns whether a setting differs. Node lists are compared as sets, because the same membership can be written in
      * several ways and the agent rewrites these lists itself when the membership changes.
      */
-    private static boolean differs(Key key, Config before, Config after) {
-        return switch (key) {
-            case CANDIDATES -> differs(NodeKind.CANDIDATE, before, after);
-            case WITNESSES -> differs(NodeKind.WITNESS, before, after);
-            case REMOTE_STANDBYS -> differs(NodeKind.REMOTE, before, after);
-            default ->
-                !Objects.equals(
-                        before.source().values().get(key.name()),
-                        after.source().values().get(key.name()));
-        };
-    }
-
-    private static boolean differs(NodeKind kind, Config before, Config after) {
-        return !Set.copyOf(before.cluster().nodes(kind))
-                .equals(Set.copyOf(after.cluster().nodes(kind)));
+    private static boolean differs(Key<?> key, Config before, Config after) {
+        for (NodeKind kind : NodeKind.values()) {
+            if (key.equals(Key.listing(kind))) {
+                return !Set.copyOf(before.cluster().nodes(kind))
+                        .equals(Set.copyOf(after.cluster().nodes(kind)));
+            }
+        }
+        return !before.source().text(key).equals(after.source().text(key));
     }
 
     /**
@@ -180,7 +148,7 @@ public final class ConfigReader {
      * @throws ConfigException if the file cannot be read or contains an invalid path
      */
     public Path readControlSocket(Path file) throws ConfigException {
-        return readPart(file, settings -> local(settings).controlSocket());
+        return readPart(file, Key.DATA_PATH, Key.CONTROL_SOCKET).local().controlSocket();
     }
 
     /**
@@ -189,46 +157,40 @@ public final class ConfigReader {
      * @throws ConfigException if the file cannot be read or contains an invalid path
      */
     public MasterFiles readMasterFiles(Path file) throws ConfigException {
-        return readPart(file, ConfigReader::masterFiles);
+        return readPart(file, Key.DATA_PATH, Key.MASTER_PROGRAM, Key.MASTER_CFG).masterFiles();
     }
 
     /** Returns the default paths for restoring metadata on a host that has no configuration file. */
     public MasterFiles defaultMasterFiles() {
-        return masterFiles(new Settings(DEFAULT_FILE, Map.of(), new ArrayList<>()));
-    }
-
-    private static MasterFiles masterFiles(Settings settings) {
-        return new MasterFiles(
-                settings.path(Key.DATA_PATH, defaultPath(Key.DATA_PATH)),
-                settings.path(Key.MASTER_PROGRAM, defaultPath(Key.MASTER_PROGRAM)),
-                settings.path(Key.MASTER_CFG, defaultPath(Key.MASTER_CFG)));
+        return unchecked(Map.of()).masterFiles();
     }
 
     /**
-     * Returns the settings that the file sets explicitly, in the declaration order of {@link Key}. Defaults are not
-     * added, and values are not validated.
+     * Returns the settings that the file sets explicitly, in its order. Defaults are not added, and values are not
+     * validated.
      *
      * @throws ConfigException if the file cannot be read, or has a malformed line or an unknown or duplicate key
      */
-    public SortedMap<String, String> readExplicitSettings(Path file) throws ConfigException {
+    public Map<String, String> readExplicitSettings(Path file) throws ConfigException {
         List<ConfigProblem> problems = new ArrayList<>();
-        Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), problems);
+        Map<Key<?>, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), problems);
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        SortedMap<String, String> explicit = new TreeMap<>(Comparator.comparing(Key::valueOf));
-        entries.forEach((key, entry) -> explicit.put(key.name(), entry.value()));
+        Map<String, String> explicit = new LinkedHashMap<>();
+        entries.forEach((key, entry) -> explicit.put(key.name, entry.value()));
         return explicit;
     }
 
-    private static <T> T readPart(Path file, Function<Settings, T> part) throws ConfigException {
+    private static ConfigSource readPart(Path file, Key<?>... keys) throws ConfigException {
         List<ConfigProblem> problems = new ArrayList<>();
-        Map<Key, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), new ArrayList<>());
-        T result = part.apply(new Settings(file, entries, problems));
+        Map<Key<?>, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), new ArrayList<>());
+        var settings = new Settings(file, entries, problems);
+        settings.validate(List.of(keys));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return result;
+        return settings.source();
     }
 
     private static String readText(Path file) throws ConfigException {
@@ -253,41 +215,30 @@ public final class ConfigReader {
 
     /** Returns the nodes listed in the given settings, skipping invalid entries. */
     public static List<Node> nodes(Map<String, String> settings) {
-        return nodes(unchecked(settings));
+        return unchecked(settings).nodes();
     }
 
     /** Returns the name of the setting that lists the nodes of a kind. */
     public static String keyListing(NodeKind kind) {
-        return Key.listing(kind).name();
+        return Key.listing(kind).name;
     }
 
     /** Returns the primary virtual IP from the given settings, or empty if it is missing or invalid. */
     public static Optional<Inet4Address> virtualIp(Map<String, String> settings) {
-        return unchecked(settings)
-                .text(Key.VIRTUAL_IP)
-                .flatMap(text -> Settings.parseIpv4(text.replaceFirst("/.*", "")));
+        return ValueType.parseIpv4(unchecked(settings).value(Key.VIRTUAL_IP).replaceFirst("/.*", ""));
     }
 
     /** Returns the path of the cluster key file from the given settings, or the default path. */
     public static Path keyFile(Map<String, String> settings) {
-        return local(unchecked(settings)).keyFile();
+        return unchecked(settings).value(Key.KEY_FILE);
     }
 
-    private static Settings unchecked(Map<String, String> settings) {
-        Map<Key, ConfigParser.Entry> entries = new EnumMap<>(Key.class);
-        settings.forEach((name, value) ->
-                Key.byName(name).ifPresent(key -> entries.put(key, new ConfigParser.Entry(0, value))));
-        return new Settings(DEFAULT_FILE, entries, new ArrayList<>());
-    }
-
-    private static List<Node> nodes(Settings settings) {
-        return Stream.of(NodeKind.values())
-                .flatMap(kind -> settings.nodes(Key.listing(kind), kind).stream())
-                .toList();
+    private static ConfigSource unchecked(Map<String, String> settings) {
+        return new ConfigSource(ConfigSource.NO_FILE, settings);
     }
 
     private static Optional<Node> self(Settings settings, List<Node> nodes) {
-        Optional<String> name = settings.text(Key.NODE_NAME);
+        String name = settings.value(Key.NODE_NAME);
         if (name.isEmpty()) {
             settings.report(
                     Key.NODE_NAME,
@@ -296,10 +247,10 @@ public final class ConfigReader {
             return Optional.empty();
         }
         Optional<Node> self =
-                nodes.stream().filter(node -> node.name().equals(name.get())).findFirst();
+                nodes.stream().filter(node -> node.name().equals(name)).findFirst();
         if (self.isEmpty()) {
             String known = String.join(", ", nodes.stream().map(Node::name).toList());
-            String message = "NODE_NAME = " + name.get() + " is not listed in CANDIDATES, WITNESSES or REMOTE_STANDBYS";
+            String message = "NODE_NAME = " + name + " is not listed in CANDIDATES, WITNESSES or REMOTE_STANDBYS";
             settings.report(
                     Key.NODE_NAME,
                     message,
@@ -308,35 +259,8 @@ public final class ConfigReader {
         return self;
     }
 
-    private static TimingConfig timing(Settings settings) {
-        return new TimingConfig(
-                settings.number(Key.LEASE_MILLIS),
-                settings.number(Key.RENEW_MILLIS),
-                settings.number(Key.DETECTION_MILLIS),
-                settings.number(Key.DRIFT_MARGIN_MILLIS));
-    }
-
-    private static MasterConfig master(Settings settings) {
-        Path cfg = settings.path(Key.MASTER_CFG, defaultPath(Key.MASTER_CFG));
-        return new MasterConfig(
-                settings.path(Key.MASTER_PROGRAM, defaultPath(Key.MASTER_PROGRAM)),
-                cfg,
-                masterPorts(settings, cfg),
-                settings.path(Key.MASTER_DATA_PATH, defaultPath(Key.MASTER_DATA_PATH)),
-                settings.number(Key.MASTER_HANG_MILLIS),
-                settings.number(Key.START_TIMEOUT_MILLIS),
-                settings.number(Key.CHUNKSERVER_WAIT_MILLIS),
-                settings.number(Key.REPLICA_MAX_AGE_HOURS),
-                settings.number(Key.VERIFY_HOURS),
-                settings.number(Key.REPLICATIONS_DELAY_SECONDS),
-                settings.number(Key.MAX_CLOCK_OFFSET_SECONDS),
-                synchronous(settings),
-                settings.number(Key.FAILBACK_SECONDS),
-                settings.size(Key.DOWNLOAD_BYTES_PER_SECOND),
-                List.copyOf(settings.subnets(Key.METALOGGERS)));
-    }
-
-    private static MasterPorts masterPorts(Settings settings, Path cfg) {
+    private static MasterPorts masterPorts(Settings settings) {
+        Path cfg = settings.value(Key.MASTER_CFG);
         try {
             return MasterPorts.of(MasterConfigFile.read(cfg));
         } catch (IOException _) {
@@ -346,103 +270,5 @@ public final class ConfigReader {
                     Key.MASTER_CFG, cfg + ": " + e.getMessage(), "set three distinct port numbers in that file");
             return MasterPorts.DEFAULT;
         }
-    }
-
-    private static LocalConfig local(Settings settings) {
-        Path dataPath = settings.path(Key.DATA_PATH, defaultPath(Key.DATA_PATH));
-        Path guard = Optional.ofNullable(System.getProperty(GUARD_PROPERTY))
-                .map(Path::of)
-                .orElse(DEFAULT_GUARD);
-        return new LocalConfig(
-                settings.path(Key.KEY_FILE, defaultPath(Key.KEY_FILE)),
-                dataPath,
-                settings.path(Key.CONTROL_SOCKET, dataPath.resolve("control.sock")),
-                settings.path(Key.GUARD_PROGRAM, guard),
-                logLevel(settings));
-    }
-
-    private static Level logLevel(Settings settings) {
-        String text = settings.text(Key.LOG_LEVEL).orElseThrow();
-        if (List.of("debug", "info", "warning", "error").contains(text)) {
-            return Level.valueOf(text.toUpperCase(Locale.ROOT));
-        }
-        settings.report(Key.LOG_LEVEL, "LOG_LEVEL = " + text + " is invalid", "use debug, info, warning or error");
-        return Level.INFO;
-    }
-
-    private static HttpConfig http(Settings settings, int agentPort) {
-        int port = (int) settings.number(Key.HTTP_PORT);
-        if (port == agentPort) {
-            settings.report(
-                    Key.HTTP_PORT,
-                    "HTTP_PORT and AGENT_PORT are both " + port,
-                    "choose a different HTTP_PORT, or set it to 0 to disable HTTP");
-        }
-        String listen = settings.text(Key.HTTP_LISTEN).orElseThrow();
-        Optional<InetAddress> address = Addresses.parseLiteral(listen.equals("*") ? ANY_ADDRESS : listen);
-        if (address.isEmpty()) {
-            settings.report(
-                    Key.HTTP_LISTEN,
-                    "HTTP_LISTEN = " + listen + " is not a valid IP address",
-                    "use * for all IPv4 addresses of this host, :: for all IPv4 and IPv6 addresses, or a single address such as 127.0.0.1");
-        }
-        return new HttpConfig(address.or(() -> Settings.parseIpv4(ANY_ADDRESS)).orElseThrow(), port);
-    }
-
-    private static void checkPort(Settings settings, Key key, int port, MasterConfig master) {
-        if (master.ports().all().contains(port)) {
-            String remedy = "choose a different " + key + ", or change mfsmaster's ports in " + master.cfg();
-            settings.report(key, key + " = " + port + " conflicts with one of mfsmaster's ports", remedy);
-        }
-    }
-
-    private static ArchiveConfig archive(Settings settings) {
-        return new ArchiveConfig(
-                settings.number(Key.ARCHIVE_KEEP_DAYS),
-                settings.size(Key.ARCHIVE_MAX_SIZE),
-                settings.number(Key.ARCHIVE_CHECKPOINT_HOURS),
-                settings.number(Key.ARCHIVE_SEGMENT_MINUTES));
-    }
-
-    private static Path defaultPath(Key key) {
-        return Path.of(key.defaultText().orElseThrow());
-    }
-
-    private static SynchronousStandbys.Mode synchronous(Settings settings) {
-        String text = settings.text(Key.SYNCHRONOUS).orElseThrow();
-        return switch (text) {
-            case "off" -> SynchronousStandbys.Mode.OFF;
-            // It needs a quorum. ConfigChecks warns that it is not in effect.
-            case "on" ->
-                settings.text(Key.ELECTION).equals(Optional.of("external"))
-                        ? SynchronousStandbys.Mode.OFF
-                        : SynchronousStandbys.Mode.ON;
-            case "strict" -> SynchronousStandbys.Mode.STRICT;
-            default -> {
-                settings.report(
-                        Key.SYNCHRONOUS,
-                        "SYNCHRONOUS = " + text + " is invalid",
-                        "use off (clients never wait for a standby), on (they wait while a synchronous standby is available) or strict (they always wait)");
-                yield SynchronousStandbys.Mode.OFF;
-            }
-        };
-    }
-
-    private static ElectionMode election(Settings settings) {
-        String text = settings.text(Key.ELECTION).orElseThrow();
-        switch (text) {
-            case "internal", "majority" -> {
-                return ElectionMode.MAJORITY;
-            }
-            case "external" -> {
-                return ElectionMode.EXTERNAL;
-            }
-            default ->
-                settings.report(
-                        Key.ELECTION,
-                        "ELECTION = " + text + " is invalid",
-                        "use internal (the agents elect the leader) or external (ucarp or keepalived elects it)");
-        }
-        return ElectionMode.MAJORITY;
     }
 }

@@ -74,7 +74,7 @@ public final class ConfigTemplate {
         List<ConfigProblem> problems = new ArrayList<>();
         Map<String, String> values = new LinkedHashMap<>();
         ConfigParser.parse(origin, String.join("\n", definitions), problems)
-                .forEach((key, entry) -> values.put(key.name(), entry.value()));
+                .forEach((key, entry) -> values.put(key.name, entry.value()));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

@@ -1,95 +1,179 @@
 package org.mfsha.agent.config;
 
+import static org.mfsha.agent.config.Key.Effect.RELOAD;
+import static org.mfsha.agent.config.Key.Effect.RESTART;
+import static org.mfsha.agent.config.Key.Effect.RESTART_ALL;
+import static org.mfsha.agent.config.Key.Scope.CLUSTER;
+import static org.mfsha.agent.config.Key.Scope.HOST;
+import static org.mfsha.agent.config.Key.Scope.MASTERS;
+import static org.mfsha.agent.config.Key.Scope.NODE;
+import static org.mfsha.agent.config.ValueType.ELECTION_MODE;
+import static org.mfsha.agent.config.ValueType.LISTEN_ADDRESS;
+import static org.mfsha.agent.config.ValueType.PATH;
+import static org.mfsha.agent.config.ValueType.REPLICATION_MODE;
+import static org.mfsha.agent.config.ValueType.SEVERITY;
+import static org.mfsha.agent.config.ValueType.SUBNETS;
+import static org.mfsha.agent.config.ValueType.TEXT;
+import static org.mfsha.agent.config.ValueType.nodes;
+import static org.mfsha.agent.config.ValueType.number;
+import static org.mfsha.agent.config.ValueType.size;
+
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /**
- * The keys of {@code mfsha.cfg}, with their defaults and, for numeric keys, their bounds. A default is given as it
- * would be written in the file. An empty default means that the key has none, or that its value is derived from other
- * settings.
+ * Declares the keys of {@code mfsha.cfg}, each with its type, default, scope and the time at which a change takes
+ * effect. {@code mfsha.cfg.dist} describes them, and the suffix of a name gives the unit. Read a public key with
+ * {@link Config#value}; {@link Config} combines the others before use. Immutable.
+ *
+ * @param <T> the type of the value
  */
-enum Key {
-    NODE_NAME(""),
-    CANDIDATES(""),
-    WITNESSES(""),
-    REMOTE_STANDBYS(""),
-    FAILBACK_SECONDS("0", 0, 604_800, true),
-    AGENT_PORT("9430", 1, 65_535, false),
-    HTTP_PORT("9431", 0, 65_535, false),
-    HTTP_LISTEN("*"),
-    VIRTUAL_IP(""),
-    INTERFACE(""),
-    KEY_FILE("/etc/mfs/mfsha.key"),
-    DATA_PATH("/var/lib/mfsha"),
-    CONTROL_SOCKET(""),
-    MASTER_PROGRAM("/usr/sbin/mfsmaster"),
-    MASTER_CFG("/etc/mfs/mfsmaster.cfg"),
-    MASTER_DATA_PATH("/var/lib/mfs"),
-    GUARD_PROGRAM(""),
-    LOG_LEVEL("info", 0, 0, true),
-    ELECTION("internal"),
-    SETTLE_MILLIS("1200", 0, 60_000, false),
-    LEASE_MILLIS("500", 50, 600_000, false),
-    RENEW_MILLIS("100", 10, 200_000, false),
-    DETECTION_MILLIS("500", 50, 600_000, false),
-    DRIFT_MARGIN_MILLIS("50", 1, 60_000, false),
-    METALOGGERS("", 0, 0, true),
-    MASTER_HANG_MILLIS("3000", 100, 3_600_000, true),
-    START_TIMEOUT_MILLIS("5000", 100, 3_600_000, true),
-    CHUNKSERVER_WAIT_MILLIS("6000", 0, 60_000, true),
-    REPLICA_MAX_AGE_HOURS("24", 1, 120, true),
-    VERIFY_HOURS("24", 0, 8_760, true),
-    REPLICATIONS_DELAY_SECONDS("60", 0, 86_400, true),
+public final class Key<T> {
+    /** Written only while this class is initialized. */
+    private static final List<Key<?>> DECLARED = new ArrayList<>();
+
+    static final Key<String> NODE_NAME = new Key<>("NODE_NAME", TEXT, "", HOST, RESTART);
+    static final Key<List<Node>> CANDIDATES = new Key<>("CANDIDATES", nodes(NodeKind.CANDIDATE), "", NODE, RESTART);
+    static final Key<List<Node>> WITNESSES = new Key<>("WITNESSES", nodes(NodeKind.WITNESS), "", NODE, RESTART);
+    static final Key<List<Node>> REMOTE_STANDBYS =
+            new Key<>("REMOTE_STANDBYS", nodes(NodeKind.REMOTE), "", NODE, RESTART);
+    public static final Key<Long> FAILBACK_SECONDS =
+            new Key<>("FAILBACK_SECONDS", number(0, 604_800), "0", MASTERS, RELOAD);
+    static final Key<Long> AGENT_PORT = new Key<>("AGENT_PORT", number(1, 65_535), "9430", NODE, RESTART_ALL);
+    public static final Key<Long> HTTP_PORT = new Key<>("HTTP_PORT", number(0, 65_535), "9431", NODE, RESTART);
+    public static final Key<InetAddress> HTTP_LISTEN = new Key<>("HTTP_LISTEN", LISTEN_ADDRESS, "*", NODE, RESTART);
+    static final Key<String> VIRTUAL_IP = new Key<>("VIRTUAL_IP", TEXT, "", NODE, RESTART);
+    static final Key<String> INTERFACE = new Key<>("INTERFACE", TEXT, "", HOST, RESTART);
+
+    static final Key<Path> KEY_FILE = new Key<>("KEY_FILE", PATH, "/etc/mfs/mfsha.key", NODE, RESTART);
+    static final Key<Path> DATA_PATH = new Key<>("DATA_PATH", PATH, "/var/lib/mfsha", NODE, RESTART);
+    static final Key<Path> CONTROL_SOCKET = new Key<>("CONTROL_SOCKET", PATH, "", NODE, RESTART);
+    static final Key<Path> MASTER_PROGRAM = new Key<>("MASTER_PROGRAM", PATH, "/usr/sbin/mfsmaster", NODE, RESTART);
+    static final Key<Path> MASTER_CFG = new Key<>("MASTER_CFG", PATH, "/etc/mfs/mfsmaster.cfg", NODE, RESTART);
+    static final Key<Path> MASTER_DATA_PATH = new Key<>("MASTER_DATA_PATH", PATH, "/var/lib/mfs", HOST, RESTART);
+    static final Key<Path> GUARD_PROGRAM = new Key<>("GUARD_PROGRAM", PATH, "", NODE, RESTART);
+    public static final Key<Level> LOG_LEVEL = new Key<>("LOG_LEVEL", SEVERITY, "info", NODE, RELOAD);
+
+    static final Key<ElectionMode> ELECTION = new Key<>("ELECTION", ELECTION_MODE, "internal", NODE, RESTART);
+    static final Key<Long> SETTLE_MILLIS = new Key<>("SETTLE_MILLIS", number(0, 60_000), "1200", CLUSTER, RESTART);
+    public static final Key<Long> LEASE_MILLIS =
+            new Key<>("LEASE_MILLIS", number(50, 600_000), "500", CLUSTER, RESTART_ALL);
+    public static final Key<Long> RENEW_MILLIS =
+            new Key<>("RENEW_MILLIS", number(10, 200_000), "100", CLUSTER, RESTART);
+    public static final Key<Long> DETECTION_MILLIS =
+            new Key<>("DETECTION_MILLIS", number(50, 600_000), "500", CLUSTER, RESTART);
+    public static final Key<Long> DRIFT_MARGIN_MILLIS =
+            new Key<>("DRIFT_MARGIN_MILLIS", number(1, 60_000), "50", CLUSTER, RESTART);
+
+    static final Key<List<Subnet>> METALOGGERS = new Key<>("METALOGGERS", SUBNETS, "", MASTERS, RELOAD);
+    public static final Key<Long> MASTER_HANG_MILLIS =
+            new Key<>("MASTER_HANG_MILLIS", number(100, 3_600_000), "3000", MASTERS, RELOAD);
+    public static final Key<Long> START_TIMEOUT_MILLIS =
+            new Key<>("START_TIMEOUT_MILLIS", number(100, 3_600_000), "5000", MASTERS, RELOAD);
+    public static final Key<Long> CHUNKSERVER_WAIT_MILLIS =
+            new Key<>("CHUNKSERVER_WAIT_MILLIS", number(0, 60_000), "6000", MASTERS, RELOAD);
+    public static final Key<Long> REPLICA_MAX_AGE_HOURS =
+            new Key<>("REPLICA_MAX_AGE_HOURS", number(1, 120), "24", NODE, RELOAD);
+    public static final Key<Long> VERIFY_HOURS = new Key<>("VERIFY_HOURS", number(0, 8_760), "24", NODE, RELOAD);
+    public static final Key<Long> REPLICATIONS_DELAY_SECONDS =
+            new Key<>("REPLICATIONS_DELAY_SECONDS", number(0, 86_400), "60", MASTERS, RELOAD);
     // A chunk lock lasts 120 s and a write takes up to 81 s, so a clock that is 30 s ahead cannot expire a lock that is
     // in use.
-    MAX_CLOCK_OFFSET_SECONDS("30", 1, 1_000_000_000, true),
-    SYNCHRONOUS("on", 0, 0, true),
-    DOWNLOAD_BYTES_PER_SECOND("0", 0, 0, true),
-    ARCHIVE_KEEP_DAYS("30", 1, 36_500, true),
-    ARCHIVE_MAX_SIZE("20GiB", 64L << 20, Long.MAX_VALUE, true),
-    ARCHIVE_CHECKPOINT_HOURS("24", 1, 8_760, true),
-    ARCHIVE_SEGMENT_MINUTES("60", 1, 1_440, true),
-    HOOKS_PATH("/etc/mfs/mfsha.d"),
-    HOOK_TIMEOUT_SECONDS("20", 1, 600, true);
+    public static final Key<Long> MAX_CLOCK_OFFSET_SECONDS =
+            new Key<>("MAX_CLOCK_OFFSET_SECONDS", number(1, 1_000_000_000), "30", NODE, RELOAD);
+    static final Key<SynchronousStandbys.Mode> SYNCHRONOUS =
+            new Key<>("SYNCHRONOUS", REPLICATION_MODE, "on", MASTERS, RELOAD);
+    public static final Key<Long> DOWNLOAD_BYTES_PER_SECOND =
+            new Key<>("DOWNLOAD_BYTES_PER_SECOND", size(0), "0", HOST, RELOAD);
 
-    private final String defaultText;
-    private final long min;
-    private final long max;
-    private final boolean reloadable;
+    public static final Key<Long> ARCHIVE_KEEP_DAYS =
+            new Key<>("ARCHIVE_KEEP_DAYS", number(1, 36_500), "30", NODE, RELOAD);
+    public static final Key<Long> ARCHIVE_MAX_SIZE =
+            new Key<>("ARCHIVE_MAX_SIZE", size(64L << 20), "20GiB", NODE, RELOAD);
+    public static final Key<Long> ARCHIVE_CHECKPOINT_HOURS =
+            new Key<>("ARCHIVE_CHECKPOINT_HOURS", number(1, 8_760), "24", NODE, RELOAD);
+    public static final Key<Long> ARCHIVE_SEGMENT_MINUTES =
+            new Key<>("ARCHIVE_SEGMENT_MINUTES", number(1, 1_440), "60", NODE, RELOAD);
+    public static final Key<Path> HOOKS_PATH = new Key<>("HOOKS_PATH", PATH, "/etc/mfs/mfsha.d", NODE, RESTART);
+    public static final Key<Long> HOOK_TIMEOUT_SECONDS =
+            new Key<>("HOOK_TIMEOUT_SECONDS", number(1, 600), "20", NODE, RELOAD);
 
-    Key(String defaultText) {
-        this(defaultText, 0, 0, false);
+    /** All keys, in the order of their declaration. */
+    static final List<Key<?>> ALL = List.copyOf(DECLARED);
+
+    /** The nodes that share a value. */
+    enum Scope {
+        /** Each node has its own value, and a join token omits it. */
+        HOST,
+        /** Each node has its own value, which starts as a copy from the join token. */
+        NODE,
+        /** Cluster-wide, but used only with mfsmaster, so that a witness's value is not compared. */
+        MASTERS,
+        /** Cluster-wide, and used by all nodes. */
+        CLUSTER
     }
 
-    Key(String defaultText, long min, long max, boolean reloadable) {
+    /** The event at which a new value takes effect. */
+    enum Effect {
+        RELOAD(""),
+        RESTART(" (after a restart of the agent)"),
+        RESTART_ALL(" (after a restart of ALL agents together; an agent that restarts alone leaves the quorum)");
+
+        /** Follows the description of a change. */
+        final String note;
+
+        Effect(String note) {
+            this.note = note;
+        }
+    }
+
+    final String name;
+    final ValueType<T> type;
+    /** The default as it would be written in the file; empty if there is none, or if it depends on other values. */
+    final String defaultText;
+
+    final Scope scope;
+    final Effect effect;
+
+    private Key(String name, ValueType<T> type, String defaultText, Scope scope, Effect effect) {
+        this.name = name;
+        this.type = type;
         this.defaultText = defaultText;
-        this.min = min;
-        this.max = max;
-        this.reloadable = reloadable;
+        this.scope = scope;
+        this.effect = effect;
+        DECLARED.add(this);
     }
 
-    /** Returns the minimum value of a numeric key. */
-    long min() {
-        return min;
+    boolean isClusterWide() {
+        return scope == MASTERS || scope == CLUSTER;
     }
 
-    /** Returns the maximum value of a numeric key, or 0 if the key is not numeric. */
-    long max() {
-        return max;
-    }
-
-    /** Returns whether a running agent can apply a new value without a restart. */
     boolean isReloadable() {
-        return reloadable;
+        return effect == RELOAD;
     }
 
-    Optional<String> defaultText() {
-        return defaultText.isEmpty() ? Optional.empty() : Optional.of(defaultText);
+    /** Converts a text, or returns empty if it is invalid. Passes each problem and its remedy to {@code report}. */
+    Optional<T> parse(String text, BiConsumer<String, String> report) {
+        return type.parser().apply(new ValueType.Input(name, text, defaultText, report));
+    }
+
+    /** Returns whether the named key describes one host, so that another node must not copy its value. */
+    public static boolean isHostSpecific(String name) {
+        return byName(name).filter(key -> key.scope == HOST).isPresent();
     }
 
     /** Returns the key that lists the nodes of a kind. */
-    static Key listing(NodeKind kind) {
+    static Key<List<Node>> listing(NodeKind kind) {
         return switch (kind) {
             case CANDIDATE -> CANDIDATES;
             case WITNESS -> WITNESSES;
@@ -97,26 +181,21 @@ enum Key {
         };
     }
 
-    static Optional<Key> byName(String name) {
-        for (Key key : values()) {
-            if (key.name().equals(name)) {
-                return Optional.of(key);
-            }
-        }
-        return Optional.empty();
+    static Optional<Key<?>> byName(String name) {
+        return ALL.stream().filter(key -> key.name.equals(name)).findFirst();
     }
 
     /** Returns the key whose name is most similar to the given unknown name, or empty if no key is similar enough. */
-    static Optional<Key> closestTo(String name) {
-        Key best = NODE_NAME;
-        int bestDistance = Integer.MAX_VALUE;
-        for (Key key : values()) {
-            int distance = EditDistance.between(name.toUpperCase(Locale.ROOT), key.name());
-            if (distance < bestDistance) {
-                best = key;
-                bestDistance = distance;
-            }
-        }
-        return bestDistance <= Math.max(2, name.length() / 3) ? Optional.of(best) : Optional.empty();
+    static Optional<Key<?>> closestTo(String name) {
+        ToIntFunction<Key<?>> distance = key -> EditDistance.between(name.toUpperCase(Locale.ROOT), key.name);
+        return ALL.stream()
+                .min(Comparator.comparingInt(distance))
+                .filter(key -> distance.applyAsInt(key) <= Math.max(2, name.length() / 3));
+    }
+
+    /** Returns the name. */
+    @Override
+    public String toString() {
+        return name;
     }
 }

@@ -13,9 +13,9 @@ public record Subnet(Inet4Address address, int prefixLength) {
     /** Parses {@code ADDRESS} or {@code ADDRESS/PREFIX}, without a DNS lookup. */
     static Optional<Subnet> parse(String text) {
         String[] parts = text.split("/", 2);
-        Optional<Long> prefix = Settings.parseLong(parts.length == 2 ? parts[1] : "32")
+        Optional<Long> prefix = ValueType.parseLong(parts.length == 2 ? parts[1] : "32")
                 .filter(bits -> bits >= 0 && bits <= Integer.SIZE);
-        return Settings.parseIpv4(parts[0])
+        return ValueType.parseIpv4(parts[0])
                 .flatMap(address -> prefix.map(bits -> new Subnet(address, bits.intValue())));
     }
 

@@ -35,8 +35,9 @@ final class VirtualIpSettings {
         List<VirtualIpConfig> virtualIps = new ArrayList<>();
         for (String item : items) {
             String[] parts = item.split("/", -1);
-            Optional<Inet4Address> address = Settings.parseIpv4(parts[0]).filter(_ -> parts.length == 2);
-            Optional<Long> prefix = Settings.parseLong(parts[parts.length - 1]).filter(bits -> bits >= 1 && bits <= 32);
+            Optional<Inet4Address> address = ValueType.parseIpv4(parts[0]).filter(_ -> parts.length == 2);
+            Optional<Long> prefix =
+                    ValueType.parseLong(parts[parts.length - 1]).filter(bits -> bits >= 1 && bits <= 32);
             if (address.isEmpty() || prefix.isEmpty()) {
                 settings.report(
                         Key.VIRTUAL_IP,
@@ -59,8 +60,9 @@ final class VirtualIpSettings {
         return virtualIps;
     }
 
-    private static List<String> items(Settings settings, Key key) {
-        return settings.text(key).stream()
+    private static List<String> items(Settings settings, Key<String> key) {
+        return Stream.of(settings.value(key))
+                .filter(text -> !text.isEmpty())
                 .flatMap(text -> Stream.of(text.split(",", -1)))
                 .map(String::strip)
                 .toList();

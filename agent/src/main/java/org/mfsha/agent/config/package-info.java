@@ -2,12 +2,24 @@
  * Reads and validates the agent's configuration file, {@code mfsha.cfg}, before any other component starts.
  *
  * <p>The file uses MooseFS's configuration syntax ({@code KEY = VALUE}, mfscommon/cfg.c 3.0.117) and can be identical
- * on all nodes except for {@code NODE_NAME}. It is read in three steps: {@link org.mfsha.agent.config.ConfigParser}
- * splits the lines into keys and values, {@link org.mfsha.agent.config.Settings} converts the values to their types,
- * and {@link org.mfsha.agent.config.ConfigChecks} validates them against each other and against this host.
+ * on all nodes except for {@code NODE_NAME}. {@link org.mfsha.agent.config.ConfigParser} splits the lines into keys and
+ * values, {@link org.mfsha.agent.config.ValueType} validates each value, and
+ * {@link org.mfsha.agent.config.ConfigChecks} validates them against each other and against this host.
  *
  * <p>No step stops at the first problem. A {@link org.mfsha.agent.config.ConfigException} lists all problems, each with
  * file, line, description and remedy. Unlike in MooseFS, an unknown or duplicate key is an error, because a misspelled
  * key would otherwise silently select the default and could make a takeover fail.
+ *
+ * <p>To add a setting:
+ *
+ * <ol>
+ *   <li>Declare it in {@link org.mfsha.agent.config.Key}. Validation, {@code mfsha reload}, {@code mfsha apply}, join
+ *       tokens and the comparison between nodes follow from the declaration. If {@code ConfigChecks} compares it with a
+ *       cluster-wide key, make it cluster-wide too, so that {@code mfsha apply} can change both together.
+ *   <li>Describe it in {@code packaging/mfsha.cfg.dist}, which {@code KeyTest} checks and from which
+ *       {@code ReferenceTest} generates the manual.
+ *   <li>Read it with {@link org.mfsha.agent.config.Config#value}. Do not keep a reloadable value: read it from the
+ *       current configuration at each use.
+ * </ol>
  */
 package org.mfsha.agent.config;

@@ -9,6 +9,7 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
@@ -68,7 +69,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
     private boolean isOld(Standby standby) {
         Duration maxAge = MAX_AGE_SECONDS_IN_TESTS > 0
                 ? Duration.ofSeconds(MAX_AGE_SECONDS_IN_TESTS)
-                : Duration.ofHours(config.get().master().replicaMaxAgeHours());
+                : Duration.ofHours(config.get().value(Key.REPLICA_MAX_AGE_HOURS));
         return standby.age().compareTo(maxAge) > 0
                 || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
                 || standby.isSuperseded()

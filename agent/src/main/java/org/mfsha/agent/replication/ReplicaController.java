@@ -30,6 +30,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.MemoryRequirement;
@@ -79,8 +80,7 @@ public final class ReplicaController
     private volatile Config config;
     private final ReplicaDirStore store;
     private final EpochRollback rollback;
-    private final DownloadLimit downloadLimit =
-            new DownloadLimit(() -> config.master().downloadBytesPerSecond());
+    private final DownloadLimit downloadLimit = new DownloadLimit(() -> config.value(Key.DOWNLOAD_BYTES_PER_SECOND));
     private final ReplicaBuilder builder;
     private final MasterLauncher launcher;
     private final VirtualIp virtualIp;
@@ -359,10 +359,7 @@ public final class ReplicaController
                 () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
             prepareTakeover();
-            shared.state
-                    .ifServing()
-                    .ifPresent(activeMaster ->
-                            activeMaster.setSyncMode(newConfig.master().synchronous()));
+            shared.state.ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
         });
     }
 

@@ -37,8 +37,8 @@ import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.TimingConfig;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
@@ -105,8 +105,7 @@ public final class Agent implements AutoCloseable {
         this.inSyncWriter = new InSyncWriter(dataPath);
         long session = SessionNumber.next(dataPath);
         var settings = new ElectionSettings(
-                config.cluster().voters().stream().map(Node::name).toList(),
-                config.timing().leaseMillis());
+                config.cluster().voters().stream().map(Node::name).toList(), config.value(Key.LEASE_MILLIS));
         checkSettingsChange(settings, voterState);
 
         ElectionStateMachine stateMachine = createStateMachine(voterState);
@@ -120,7 +119,7 @@ public final class Agent implements AutoCloseable {
         var network = new Network(members, peerFilter, keys, session, dispatcher);
         var deletions = new DeletionRecord(
                 new DeletionEnvironment(members, view, network),
-                Duration.ofMillis(config.timing().leaseMillis()),
+                Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 BootClock.nanos());
         dispatcher.setDeletionRecord(deletions);
         var events = new EventQueue();
@@ -152,7 +151,7 @@ public final class Agent implements AutoCloseable {
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),
                 () -> members.cluster().self().kind());
-        var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.timing().detectionMillis()));
+        var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.value(Key.DETECTION_MILLIS)));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(
                         stateMachine, self(), () -> dispatcher.voters().isNew(members.cluster()))
@@ -176,7 +175,7 @@ public final class Agent implements AutoCloseable {
                 latest -> {
                     takeoverTimer.observe(latest);
                     view.set(latest);
-                    view.countProtection(members.config().master().synchronous());
+                    view.countProtection(members.config().synchronous());
                     node.observe(latest);
                     systemd.observe(latest);
                     inSyncWriter.observe(latest);
@@ -213,7 +212,7 @@ public final class Agent implements AutoCloseable {
             ElectionSettingsChange.check(
                     new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
                     settings,
-                    config.timing().driftMarginMillis(),
+                    config.value(Key.DRIFT_MARGIN_MILLIS),
                     voterState,
                     config.cluster().isExternal(),
                     Thread::sleep);
@@ -225,7 +224,7 @@ public final class Agent implements AutoCloseable {
 
     private ElectionStateMachine createStateMachine(VoterState voterState) {
         Membership members = membership(config.cluster());
-        Timing timing = timing(config.timing());
+        Timing timing = timing(config);
         long settleNanos = TimeUnit.MILLISECONDS.toNanos(config.cluster().settleMillis());
         return config.cluster().isExternal()
                 ? new ExternalCoordinator(members, timing, settleNanos, voterState, BootClock.nanos())
@@ -243,9 +242,12 @@ public final class Agent implements AutoCloseable {
                 ids.apply(NodeKind.REMOTE));
     }
 
-    private static Timing timing(TimingConfig config) {
+    private static Timing timing(Config config) {
         return Timing.ofMillis(
-                config.leaseMillis(), config.renewMillis(), config.detectionMillis(), config.driftMarginMillis());
+                config.value(Key.LEASE_MILLIS),
+                config.value(Key.RENEW_MILLIS),
+                config.value(Key.DETECTION_MILLIS),
+                config.value(Key.DRIFT_MARGIN_MILLIS));
     }
 
     private NodeId self() {
@@ -293,7 +295,7 @@ public final class Agent implements AutoCloseable {
 
     /** Applies a reloaded configuration. */
     private void reconfigure(Config changed) {
-        Logging.setLevel(changed.local().logLevel());
+        Logging.setLevel(changed.value(Key.LOG_LEVEL));
         cluster.members().reconfigure(changed);
         node.reconfigure(cluster.members().config());
         configureFailback(changed);
@@ -301,8 +303,7 @@ public final class Agent implements AutoCloseable {
 
     private void configureFailback(Config current) {
         cluster.events()
-                .post(new Event.FailbackConfigured(
-                        TimeUnit.SECONDS.toNanos(current.master().failbackSeconds())));
+                .post(new Event.FailbackConfigured(TimeUnit.SECONDS.toNanos(current.value(Key.FAILBACK_SECONDS))));
     }
 
     private void failBack(NodeId target) {

@@ -37,6 +37,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.core.NodeId;
@@ -79,10 +80,8 @@ final class AgentOperations {
                 (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout),
                 cluster.health(),
                 new Protection(
-                        cluster.view(),
-                        () -> cluster.members().config().master().synchronous(),
-                        cluster.stepDown()::loadTime));
-        long promotionMillis = config.cluster().settleMillis() + config.master().startTimeoutMillis();
+                        cluster.view(), () -> cluster.members().config().synchronous(), cluster.stepDown()::loadTime));
+        long promotionMillis = config.cluster().settleMillis() + config.value(Key.START_TIMEOUT_MILLIS);
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
         this.reload =

@@ -45,6 +45,7 @@ import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ChartsSync;
@@ -127,7 +128,7 @@ final class Candidate implements LocalNode {
                 launcher::nodeAddress,
                 cluster,
                 () -> leaseUntil(cluster),
-                Duration.ofMillis(config.timing().leaseMillis()),
+                Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 unmanagedMaster::isRunning);
         this.replica = new ReplicaController(
                 config, store, launcher, virtualIp, connections, unmanagedMaster, cluster, this::conditions);
@@ -138,15 +139,11 @@ final class Candidate implements LocalNode {
         var verifier = new Verifier(store, launcher, progress, replica.downloadLimit());
         verifier.deleteStaleWorkDirs();
         this.verifyService = new VerifyService(
-                replica,
-                verifier::verify,
-                verifications,
-                Duration.ofHours(config.master().verifyHours()),
-                progress);
-        this.archiveService = new ArchiveService(replica, store, config.archive());
+                replica, verifier::verify, verifications, Duration.ofHours(config.value(Key.VERIFY_HOURS)), progress);
+        this.archiveService = new ArchiveService(replica, store, config);
         this.hooks = new HookService(
-                config.hooks().path(),
-                Duration.ofSeconds(config.hooks().timeoutSeconds()),
+                config.value(Key.HOOKS_PATH),
+                Duration.ofSeconds(config.value(Key.HOOK_TIMEOUT_SECONDS)),
                 Map.of(
                         HookVariable.MFSHA_NODE,
                         config.cluster().self().name(),
@@ -307,9 +304,9 @@ final class Candidate implements LocalNode {
     @Override
     public void reconfigure(Config changed) {
         replica.reconfigure(changed);
-        verifyService.reconfigure(Duration.ofHours(changed.master().verifyHours()));
-        archiveService.reconfigure(changed.archive());
-        hooks.reconfigure(Duration.ofSeconds(changed.hooks().timeoutSeconds()));
+        verifyService.reconfigure(Duration.ofHours(changed.value(Key.VERIFY_HOURS)));
+        archiveService.reconfigure(changed);
+        hooks.reconfigure(Duration.ofSeconds(changed.value(Key.HOOK_TIMEOUT_SECONDS)));
     }
 
     @Override
@@ -430,7 +427,7 @@ final class Candidate implements LocalNode {
 
         @Override
         public Optional<Boolean> isSynchronous() {
-            boolean enabled = cluster.members().config().master().synchronous() != SynchronousStandbys.Mode.OFF;
+            boolean enabled = cluster.members().config().synchronous() != SynchronousStandbys.Mode.OFF;
             return enabled && !cluster.isPaused()
                     ? Optional.of(!cluster.view().synchronousNodes().isEmpty())
                     : Optional.empty();

@@ -13,6 +13,7 @@ import org.mfsha.agent.admin.doctor.Severity;
 import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessProtection;
 
@@ -28,7 +29,7 @@ public final class DaemonProcess implements Daemon {
 
     @Override
     public int run(Config config) {
-        Logging.install(config.local().logLevel());
+        Logging.install(config.value(Key.LOG_LEVEL));
         try (Agent agent = startAgent(config)) {
             Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> close(agent)));
             agent.awaitFailure();

@@ -140,7 +140,7 @@ final class StatusCollector {
     }
 
     private SynchronousStandbys.Mode mode() {
-        return members.config().master().synchronous();
+        return members.config().synchronous();
     }
 
     /**

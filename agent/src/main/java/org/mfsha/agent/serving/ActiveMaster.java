@@ -21,7 +21,8 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -93,7 +94,7 @@ public final class ActiveMaster implements AutoCloseable {
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
-            MasterConfig settings,
+            Config settings,
             InetAddress nodeAddress,
             LongSupplier leaseUntilNanos,
             VirtualIp virtualIp,
@@ -140,7 +141,7 @@ public final class ActiveMaster implements AutoCloseable {
         this.health = new HealthCheck(
                 virtualIp,
                 master()::cpuTime,
-                Duration.ofMillis(settings.hangMillis()),
+                Duration.ofMillis(settings.value(Key.MASTER_HANG_MILLIS)),
                 HangDetector.countConsecutiveFailures(lineage),
                 (reason, lasted) -> cluster.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
                 () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),

@@ -19,7 +19,7 @@ import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -120,14 +120,14 @@ public final class LeaderController {
         if (config.get().cluster().isExternal()) {
             virtualIp.applyNonBlockingRules(); // promote() installs the rules.
         } else {
-            virtualIp.dropUnqueuedReplies(isStrictSynchronous(config.get().master()));
+            virtualIp.dropUnqueuedReplies(isStrictSynchronous(config.get()));
             virtualIp.prepareTakeover();
         }
         virtualIp.warmUp();
         Recovery.warmUp();
     }
 
-    private static boolean isStrictSynchronous(MasterConfig settings) {
+    private static boolean isStrictSynchronous(Config settings) {
         return settings.synchronous() == SynchronousStandbys.Mode.STRICT;
     }
 
@@ -197,7 +197,7 @@ public final class LeaderController {
             throws IOException, InterruptedException {
         boolean adopted = adoption.isPresent();
         var fetched = reservations.fetch(request, adoption);
-        MasterConfig settings = config.get().master(); // A concurrent reload takes effect after the takeover.
+        Config settings = config.get(); // A concurrent reload takes effect after the takeover.
         GuardedMaster master = standby.master();
         process = Optional.of(master);
         guardArmed = false;
@@ -224,7 +224,7 @@ public final class LeaderController {
                 virtualIp.dropUnqueuedReplies(true);
             }
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
-            var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.startTimeoutMillis()), lost);
+            var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS)), lost);
             Takeover.TakeoverResult result = takeover.run(
                     standby,
                     request.lineage(),
@@ -276,7 +276,7 @@ public final class LeaderController {
         return request.lostTail(
                 heartbeat.map(seen -> seen.status().position()),
                 Duration.ofMillis(heartbeat.map(PeerTable.LastSeen::ageMillis).orElse(0L)),
-                Duration.ofMillis(config.get().timing().leaseMillis()));
+                Duration.ofMillis(config.get().value(Key.LEASE_MILLIS)));
     }
 
     /**

@@ -7,6 +7,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Random;
@@ -15,6 +16,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
 import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.runtime.DaemonProcess;
 
 /** Enforces the package dependency rules that the {@code package-info} files describe, and other structural rules. */
@@ -147,6 +149,17 @@ final class ArchitectureTest {
                         "..agent.master..",
                         "..agent.storage")
                 .check(ALL);
+    }
+
+    /** An operator could set and apply a key that no code reads, without any effect. */
+    @Test
+    void everySettingIsRead() {
+        assertThat(ALL.get(Key.class).getFields())
+                .filteredOn(field -> field.getRawType().isEquivalentTo(Key.class))
+                .isNotEmpty()
+                .filteredOn(field -> field.getAccessesToSelf().stream()
+                        .noneMatch(access -> access.getAccessType() == AccessType.GET))
+                .isEmpty();
     }
 
     @Test

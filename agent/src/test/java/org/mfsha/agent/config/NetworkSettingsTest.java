@@ -38,7 +38,7 @@ final class NetworkSettingsTest {
     void externalElectionFallsBackToAsynchronousReplicationWithWarning() throws Exception {
         String external = "VIRTUAL_IP = 10.77.0.100/24;ELECTION = external;";
 
-        assertThat(read(external).master().synchronous()).isEqualTo(SynchronousStandbys.Mode.OFF);
+        assertThat(read(external).synchronous()).isEqualTo(SynchronousStandbys.Mode.OFF);
         assertThat(read(external).warnings()).asString().contains("SYNCHRONOUS = on requires a quorum");
         assertThat(read(external + "SYNCHRONOUS = off").warnings()).asString().doesNotContain("SYNCHRONOUS");
         assertThatThrownBy(() -> read(external + "SYNCHRONOUS = strict"))

@@ -48,24 +48,35 @@ final class SharedSettingsTest {
     void defaultReplacesLocalValueThatWouldConflictWithNewLease() throws Exception {
         SharedSettings settings = SharedSettings.decode("LEASE_MILLIS=300");
 
-        assertThat(settings.appliedTo(running).timing()).isEqualTo(running.timing());
+        assertThat(settings.appliedTo(running).value(Key.RENEW_MILLIS)).isEqualTo(150);
         settings.writeTo(file);
 
         Config restarted = new ConfigReader().read(file);
-        assertThat(restarted.timing()).isEqualTo(new TimingConfig(300, 100, 500, 50));
-        assertThat(restarted.master().metaloggers()).isEmpty();
+        assertThat(restarted.value(Key.LEASE_MILLIS)).isEqualTo(300);
+        assertThat(restarted.value(Key.RENEW_MILLIS)).isEqualTo(100);
+        assertThat(restarted.value(Key.METALOGGERS)).isEmpty();
     }
 
     @Test
-    void reloadableValuesHaveTheSameEffectAsAReload() throws Exception {
-        SharedSettings settings = SharedSettings.decode(
-                "RENEW_MILLIS=150;SYNCHRONOUS=strict;FAILBACK_SECONDS=1;"
-                        + "MASTER_HANG_MILLIS=200;START_TIMEOUT_MILLIS=300;CHUNKSERVER_WAIT_MILLIS=4;REPLICATIONS_DELAY_SECONDS=5");
+    void exchangesAndComparesSameValuesAsFirstRelease() throws Exception {
+        String released = "SYNCHRONOUS=strict;FAILBACK_SECONDS=1;METALOGGERS=10.0.0.1, 10.0.1.0/24;"
+                + "MASTER_HANG_MILLIS=200;START_TIMEOUT_MILLIS=300;CHUNKSERVER_WAIT_MILLIS=4;"
+                + "REPLICATIONS_DELAY_SECONDS=5;LEASE_MILLIS=600;RENEW_MILLIS=150;DETECTION_MILLIS=700;"
+                + "DRIFT_MARGIN_MILLIS=60;SETTLE_MILLIS=800";
 
-        Config applied = settings.appliedTo(running);
-        settings.writeTo(file);
+        SharedSettings settings = SharedSettings.decode(released + ";KEY_OF_LATER_RELEASE=1");
 
-        assertThat(applied).isNotEqualTo(running).isEqualTo(new ConfigReader().reload(running));
+        assertThat(settings.encode().split(";", -1)).contains(released.split(";", -1));
+        assertThat(settings.summary(NodeKind.WITNESS))
+                .containsKeys(
+                        "LEASE_MILLIS", "RENEW_MILLIS", "DETECTION_MILLIS", "DRIFT_MARGIN_MILLIS", "SETTLE_MILLIS")
+                .doesNotContainKeys("SYNCHRONOUS", "METALOGGERS");
+        assertThat(settings.changesSince(SharedSettings.of(running)))
+                .contains(
+                        "SYNCHRONOUS: on -> strict",
+                        "DETECTION_MILLIS: 500 -> 700 (after a restart of the agent)",
+                        "LEASE_MILLIS: 500 -> 600 (after a restart of ALL agents together;"
+                                + " an agent that restarts alone leaves the quorum)");
     }
 
     @Test

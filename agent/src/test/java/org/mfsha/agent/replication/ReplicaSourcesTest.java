@@ -15,31 +15,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ArchiveConfig;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.HooksConfig;
-import org.mfsha.agent.config.HttpConfig;
-import org.mfsha.agent.config.LocalConfig;
-import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.Step;
-import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.takeover.LostChange;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.Route;
@@ -79,32 +67,13 @@ final class ReplicaSourcesTest {
     }
 
     private ReplicaSources sources() throws IOException {
-        var self = new Node(SELF.name(), Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
-        var config = new Config(
-                new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
-                List.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0")),
-                new TimingConfig(500, 100, 500, 50),
-                new MasterConfig(
-                        directory,
-                        directory,
-                        MasterPorts.DEFAULT,
-                        directory,
-                        3_000,
-                        10_000,
-                        1_000,
-                        24,
-                        24,
-                        60,
-                        30,
-                        SynchronousStandbys.Mode.OFF,
-                        0,
-                        0,
-                        List.of()),
-                new LocalConfig(directory, directory, directory, directory, System.Logger.Level.INFO),
-                new HttpConfig(self.masterAddress(), 0),
-                new ArchiveConfig(30, 1L << 30, 24, 60),
-                new HooksConfig(directory, 1),
-                List.of());
+        Config config = TestConfig.ofCandidate(SELF.name(), "10.0.0.1")
+                .virtualIp(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 24, "eth0"))
+                .set("MASTER_PROGRAM", directory)
+                .set("MASTER_CFG", directory)
+                .set("MASTER_DATA_PATH", directory)
+                .set("DATA_PATH", directory)
+                .build();
         var builder = new ReplicaBuilder(
                 new ReplicaDirStore(directory.resolve("data"), TestOwnership.of(directory)),
                 new MasterLauncher(config, directory, () -> false, Kernel.ofThisHost()),

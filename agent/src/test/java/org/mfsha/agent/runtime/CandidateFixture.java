@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -44,17 +45,12 @@ import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.HooksConfig;
-import org.mfsha.agent.config.HttpConfig;
-import org.mfsha.agent.config.LocalConfig;
-import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
-import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ReplicaController;
@@ -353,31 +349,19 @@ final class CandidateFixture implements AutoCloseable {
         var self = new Node(SELF.name(), Addresses.parse("127.0.0.1"), NodeKind.CANDIDATE);
         var other = new Node(PREVIOUS_LEADER.name(), Addresses.parse("127.0.0.2"), NodeKind.CANDIDATE);
         Path noProgram = Path.of("/bin/true");
-        return new Config(
-                new ClusterConfig(self, List.of(other, self), agentPort, values.election(), 1_200),
-                List.of(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "fake0")),
-                new TimingConfig(500, 100, 500, 50),
-                new MasterConfig(
-                        noProgram,
-                        root.resolve("mfsmaster.cfg"),
-                        new MasterPorts(metaloggerPort.getLocalPort(), 2, 3), // No program listens on ports 2 and 3.
-                        root.resolve("installation"),
-                        values.hangMillis(),
-                        values.startTimeoutMillis(),
-                        1_000,
-                        24,
-                        24,
-                        60,
-                        30,
-                        values.sync(),
-                        0,
-                        0,
-                        List.of()),
-                new LocalConfig(root, root.resolve("data"), root, noProgram, System.Logger.Level.INFO),
-                new HttpConfig(self.masterAddress(), 0),
-                new ArchiveConfig(30, 1L << 30, 24, 60),
-                new HooksConfig(root, 1),
-                List.of());
+        return new TestConfig(new ClusterConfig(self, List.of(other, self), agentPort, values.election(), 1_200))
+                .virtualIp(new VirtualIpConfig(Inet4Address.ofLiteral("192.0.2.100"), 24, "fake0"))
+                .ports(new MasterPorts(metaloggerPort.getLocalPort(), 2, 3)) // No program listens on ports 2 and 3.
+                .set("MASTER_PROGRAM", noProgram)
+                .set("GUARD_PROGRAM", noProgram)
+                .set("MASTER_CFG", root.resolve("mfsmaster.cfg"))
+                .set("MASTER_DATA_PATH", root.resolve("installation"))
+                .set("DATA_PATH", root.resolve("data"))
+                .set("MASTER_HANG_MILLIS", values.hangMillis())
+                .set("START_TIMEOUT_MILLIS", values.startTimeoutMillis())
+                .set("CHUNKSERVER_WAIT_MILLIS", 1_000)
+                .set("SYNCHRONOUS", values.sync().name().toLowerCase(Locale.ROOT))
+                .build();
     }
 
     private Cluster cluster(Config config) throws IOException {

@@ -36,21 +36,14 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.HooksConfig;
-import org.mfsha.agent.config.HttpConfig;
-import org.mfsha.agent.config.LocalConfig;
-import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.TestConfig;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
-import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.moosefs.config.MasterPorts;
 
 final class ProblemCollectorTest {
     private static final Path NOWHERE = Path.of("/nonexistent");
@@ -374,30 +367,12 @@ final class ProblemCollectorTest {
     }
 
     private Config config(List<ConfigProblem> warnings) throws UnknownHostException {
-        return new Config(
-                cluster(),
-                List.of(),
-                new TimingConfig(500, 100, 500, 50),
-                new MasterConfig(
-                        NOWHERE,
-                        masterCfg,
-                        MasterPorts.DEFAULT,
-                        NOWHERE,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        30,
-                        SynchronousStandbys.Mode.OFF,
-                        0,
-                        0,
-                        List.of()),
-                new LocalConfig(NOWHERE, directory, NOWHERE, NOWHERE, System.Logger.Level.INFO),
-                new HttpConfig(Inet4Address.ofLiteral("127.0.0.1"), 0),
-                new ArchiveConfig(1, 1, 1, 1),
-                new HooksConfig(NOWHERE, 1),
-                warnings);
+        return new TestConfig(cluster())
+                .set("MASTER_PROGRAM", NOWHERE)
+                .set("MASTER_CFG", masterCfg)
+                .set("MASTER_DATA_PATH", NOWHERE)
+                .set("DATA_PATH", directory)
+                .warnings(warnings)
+                .build();
     }
 }

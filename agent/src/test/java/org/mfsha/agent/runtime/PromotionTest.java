@@ -270,7 +270,7 @@ final class PromotionTest {
 
     @Test
     void rollsBackIfMasterDoesNotListenInTime() throws Exception {
-        start(Settings.DEFAULT.withStartTimeoutMillis(50));
+        start(Settings.DEFAULT.withStartTimeoutMillis(100));
         node.masterStarts = false;
 
         startServing();

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.ImportPermit;
@@ -134,7 +135,7 @@ public final class HostChecks {
         tryCheck("clock", () -> ClockCheck.of(ROOT));
         tryCheck("memory", this::memory);
         if (ContainerCheck.isContainer(ROOT)) {
-            boolean synchronous = config.master().synchronous() != SynchronousStandbys.Mode.OFF;
+            boolean synchronous = config.synchronous() != SynchronousStandbys.Mode.OFF;
             tryCheck("container", () -> ContainerCheck.of(ROOT, synchronous));
         }
         config.virtualIp().ifPresent(this::checkContainerMounts);
@@ -274,7 +275,7 @@ public final class HostChecks {
                 Files.getFileStore(nearestExistingDirectory(dataPath)).getUsableSpace(),
                 metadata,
                 size(dataPath.resolve("archive")),
-                config.archive().maxBytes());
+                config.value(Key.ARCHIVE_MAX_SIZE));
     }
 
     /** Returns the given directory if it exists, otherwise its nearest existing ancestor. */

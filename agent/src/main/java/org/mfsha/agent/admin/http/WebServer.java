@@ -34,7 +34,7 @@ import org.mfsha.agent.cluster.transport.ConnectionQuota;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.HttpConfig;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
@@ -63,7 +63,8 @@ public final class WebServer implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final HttpConfig config;
+    private final InetAddress listenAddress;
+    private final int port;
     private final Supplier<Snapshot> source;
     private final StatusHistory statusHistory = new StatusHistory();
     private final Supplier<Optional<Snapshot>> snapshots;
@@ -84,7 +85,8 @@ public final class WebServer implements AutoCloseable {
      * @param source collects a snapshot; called from a single thread, at most a few times per second
      */
     public WebServer(Config config, Supplier<Snapshot> source) {
-        this.config = config.http();
+        this.listenAddress = config.value(Key.HTTP_LISTEN);
+        this.port = config.value(Key.HTTP_PORT).intValue();
         this.source = source;
         this.snapshots = new SnapshotCache(source::get, collector, System::nanoTime, SNAPSHOT_TIMEOUT)::get;
         this.routes = routes(config);
@@ -112,7 +114,7 @@ public final class WebServer implements AutoCloseable {
         config.virtualIps().forEach(virtualIp -> origins.add(origin(virtualIp.address())));
         return new Routes(
                 snapshots,
-                new Overview(statusHistory, config.timing().leaseMillis(), agents),
+                new Overview(statusHistory, config.value(Key.LEASE_MILLIS), agents),
                 new AllowedOrigins(origins));
     }
 
@@ -121,7 +123,7 @@ public final class WebServer implements AutoCloseable {
      * do if they share one configuration.
      */
     private String origin(InetAddress address) {
-        return "http://" + host(address) + (config.port() == DEFAULT_HTTP_PORT ? "" : ":" + config.port());
+        return "http://" + host(address) + (port == DEFAULT_HTTP_PORT ? "" : ":" + port);
     }
 
     private static String host(InetAddress address) {
@@ -130,7 +132,7 @@ public final class WebServer implements AutoCloseable {
 
     /** Starts the server unless HTTP is disabled. If the port is in use, binding is retried every second. */
     public void start() {
-        if (config.isEnabled()) {
+        if (port != 0) {
             var _ = collector.scheduleWithFixedDelay(
                     this::recordHistory, 0, HISTORY_INTERVAL_SECONDS, TimeUnit.SECONDS);
             Workers.startOptional("http-accept", Workers.Priority.NORMAL, this::listen);
@@ -158,7 +160,7 @@ public final class WebServer implements AutoCloseable {
 
     /** Runs the accept thread. The worker threads are created from this thread and inherit its scheduling priority. */
     private void listen() {
-        var address = new InetSocketAddress(config.address(), config.port());
+        var address = new InetSocketAddress(listenAddress, port);
         try {
             do {
                 try {
@@ -167,7 +169,7 @@ public final class WebServer implements AutoCloseable {
                     problems = List.of(new Problem(
                             ProblemId.HTTP_UNAVAILABLE,
                             "the HTTP server could not listen on "
-                                    + host(config.address()) + ":" + config.port() + " ("
+                                    + host(listenAddress) + ":" + port + " ("
                                     + e.getMessage()
                                     + "): free the port, or change HTTP_PORT and restart this node's agent"));
                 }

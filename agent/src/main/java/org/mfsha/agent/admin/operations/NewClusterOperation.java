@@ -67,7 +67,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
                         .findFirst(),
                 config.cluster().peers().stream().map(Node::name).toList(),
                 config.virtualIps().stream().map(VirtualIpConfig::cidr).toList(),
-                config.master().synchronous() == SynchronousStandbys.Mode.STRICT,
+                config.synchronous() == SynchronousStandbys.Mode.STRICT,
                 configChanges,
                 mounts.get());
     }

@@ -172,7 +172,7 @@ public final class ConfigSync {
         try {
             SharedSettings shared = settings.readOperatorFile();
             SynchronousStandbys.Mode mode =
-                    shared.appliedTo(cluster.members().config()).master().synchronous();
+                    shared.appliedTo(cluster.members().config()).synchronous();
             return new Update(shared, store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion(), mode));
         } catch (IOException | ConfigException e) {
             throw new IOException("nothing was changed:\n" + Failures.message(e), e);

@@ -21,6 +21,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
@@ -151,8 +152,8 @@ public final class ReadinessMonitor implements AutoCloseable {
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Degradation> found =
                 new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
-        Duration electionTimeout = Duration.ofMillis(
-                Math.max(config().timing().leaseMillis(), config().timing().detectionMillis()));
+        Duration electionTimeout =
+                Duration.ofMillis(Math.max(config().value(Key.LEASE_MILLIS), config().value(Key.DETECTION_MILLIS)));
         if (!config().cluster().isExternal()) {
             ReadinessRules.slowDisk(self(), voteWriteTime.get(), electionTimeout)
                     .ifPresent(found::add);

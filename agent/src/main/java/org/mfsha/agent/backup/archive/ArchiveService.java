@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.SyncedCheckpoint;
 import org.mfsha.agent.workers.Workers;
@@ -54,7 +55,7 @@ public final class ArchiveService implements AutoCloseable {
     private long lastCompleteSeconds; // when the archive last contained every entry, in seconds since 1970
     private Optional<Long> prunedAt = Optional.empty(); // on the monotonic clock
     private List<Problem> prunerProblems = List.of();
-    private volatile ArchiveConfig config;
+    private volatile Config config;
     private volatile List<Problem> problems = List.of();
     private volatile Optional<ArchiveStatus> status = Optional.empty();
 
@@ -77,11 +78,11 @@ public final class ArchiveService implements AutoCloseable {
     private record PolledPosition(Path replicaDir, long end) {}
 
     /** Creates the service, which is idle until {@link #start} is called. */
-    public ArchiveService(ArchiveSource source, ReplicaDirStore store, ArchiveConfig config) {
+    public ArchiveService(ArchiveSource source, ReplicaDirStore store, Config config) {
         this(source, store, config, Clock.systemUTC(), BootClock::nanos);
     }
 
-    ArchiveService(ArchiveSource source, ReplicaDirStore store, ArchiveConfig config, Clock clock, LongSupplier nanos) {
+    ArchiveService(ArchiveSource source, ReplicaDirStore store, Config config, Clock clock, LongSupplier nanos) {
         this.source = source;
         this.clock = clock;
         this.nanos = nanos;
@@ -119,7 +120,7 @@ public final class ArchiveService implements AutoCloseable {
     }
 
     /** Applies new settings, starting with the next poll. */
-    public void reconfigure(ArchiveConfig changed) {
+    public void reconfigure(Config changed) {
         config = changed;
     }
 
@@ -159,8 +160,7 @@ public final class ArchiveService implements AutoCloseable {
         }
     }
 
-    private List<Problem> maintain(ActiveFiles active, MetadataFile checkpoint, ArchiveConfig settings)
-            throws IOException {
+    private List<Problem> maintain(ActiveFiles active, MetadataFile checkpoint, Config settings) throws IOException {
         branch = Optional.of(new Branch(checkpoint.metadataId(), active.lineage()));
         prune(settings);
         Catalogue catalogue = archive.read();
@@ -197,13 +197,14 @@ public final class ArchiveService implements AutoCloseable {
     /**
      * Prunes the archive if pruning is due. Runs before any step that needs disk space, because such a step may fail.
      */
-    private void prune(ArchiveConfig settings) throws IOException {
+    private void prune(Config settings) throws IOException {
         long now = nanos.getAsLong();
         if (branch.isPresent()
                 && prunedAt.filter(last -> now - last < PRUNE_INTERVAL_NANOS).isEmpty()) {
             prunedAt = Optional.of(now);
 
-            prunerProblems = pruner.prune(branch.get(), settings);
+            prunerProblems = pruner.prune(
+                    branch.get(), settings.value(Key.ARCHIVE_KEEP_DAYS), settings.value(Key.ARCHIVE_MAX_SIZE));
         }
     }
 
@@ -211,14 +212,15 @@ public final class ArchiveService implements AutoCloseable {
      * Archives pending entries when the interval has elapsed or they fill a file, and a checkpoint once per checkpoint
      * interval (a day by default).
      */
-    private void archiveIfDue(Timeline replica, long end, Catalogue catalogue, ArchiveConfig settings)
-            throws IOException {
+    private void archiveIfDue(Timeline replica, long end, Catalogue catalogue, Config settings) throws IOException {
         Timeline archived = catalogue.timelineOf(replica.branch());
         Optional<Long> missing = archived.firstMissingVersion(replica);
         boolean segmentFull = missing.isPresent() && end - missing.get() >= Archive.ENTRIES_PER_FILE;
         boolean complete = missing.isEmpty() && archived.checkpointFor(end).isPresent();
         if (!complete
-                && (missing.isEmpty() || segmentFull || age(lastCompleteSeconds) >= settings.segmentMinutes() * 60)) {
+                && (missing.isEmpty()
+                        || segmentFull
+                        || age(lastCompleteSeconds) >= settings.value(Key.ARCHIVE_SEGMENT_MINUTES) * 60)) {
             complete = archive.importReplica(replica);
             archived = archive.read().timelineOf(replica.branch());
         }
@@ -229,7 +231,8 @@ public final class ArchiveService implements AutoCloseable {
         source.dropEntriesBefore(Math.min(
                 checkpoint.first(), archived.firstMissingVersion(replica).orElse(end)));
         Segment newest = archived.checkpoints().getLast();
-        if (newest.first() < checkpoint.first() && age(newest.latest()) >= settings.checkpointHours() * 3600) {
+        if (newest.first() < checkpoint.first()
+                && age(newest.latest()) >= settings.value(Key.ARCHIVE_CHECKPOINT_HOURS) * 3600) {
             archive.add(checkpoint, archived.branch());
             LOG.log(Level.INFO, "archived the checkpoint at version {0}", Long.toString(checkpoint.first()));
         }

@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.workers.Failures;
 
 /**
@@ -54,7 +53,7 @@ final class Pruner {
      * @param branch the cluster's current branch
      * @return the problems that need the operator's attention
      */
-    List<Problem> prune(Branch branch, ArchiveConfig config) throws IOException {
+    List<Problem> prune(Branch branch, long keepDays, long maxBytes) throws IOException {
         archive.removeEmpty();
         Timeline timeline = archive.read().timelineOf(branch);
         List<Retention.Item> items = quarantine.retainedItems();
@@ -66,8 +65,7 @@ final class Pruner {
                     timeline.branch().endIn(segment) < segment.next(),
                     Optional.of(segment)));
         }
-        Retention.RetentionDecision decision =
-                Retention.decide(items, timeline, config.maxBytes(), cutoff(items, config.keepDays()));
+        Retention.RetentionDecision decision = Retention.decide(items, timeline, maxBytes, cutoff(items, keepDays));
         if (!decision.paths().isEmpty() && isIntact(timeline.segmentsFromNewestCheckpoint())) {
             archive.runIfNoReaders(() -> {
                 for (Path path : decision.paths()) {
@@ -77,7 +75,7 @@ final class Pruner {
             });
         }
         List<Problem> problems = new ArrayList<>();
-        if (decision.remainingBytes() > config.maxBytes()) {
+        if (decision.remainingBytes() > maxBytes) {
             problems.add(new Problem(
                     ProblemId.ARCHIVE_TOO_LARGE,
                     "the archive uses " + decision.remainingBytes() / (1 << 20)

@@ -7,13 +7,13 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -34,12 +34,6 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
     private static final String HEADER = "mfsha-join-token-v1";
     private static final String DAMAGED =
             "the join token is damaged, perhaps by line wrapping: copy it as a file or through a pipe";
-    /**
-     * The node-specific keys, which are left out of the token. INTERFACE is kept if it is the loopback interface, which
-     * every host has.
-     */
-    private static final Set<String> NODE_LOCAL_KEYS =
-            Set.of("NODE_NAME", "INTERFACE", "MASTER_DATA_PATH", "DOWNLOAD_BYTES_PER_SECOND");
 
     public JoinToken {
         settings = new LinkedHashMap<>(settings);
@@ -53,7 +47,8 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
         Path keyFile = config.local().keyFile();
         Map<String, String> shared = new LinkedHashMap<>(reader.readExplicitSettings(configuration));
         boolean isRouted = config.virtualIp().filter(VirtualIpConfig::isRouted).isPresent();
-        shared.keySet().removeIf(name -> NODE_LOCAL_KEYS.contains(name) && !(isRouted && name.equals("INTERFACE")));
+        // A routed virtual IP is on the loopback interface, which every host has.
+        shared.keySet().removeIf(name -> Key.isHostSpecific(name) && !(isRouted && name.equals("INTERFACE")));
         Map<SettingsFile, String> files = new EnumMap<>(SettingsFile.class);
         if (config.cluster().self().kind().hasReplica()) {
             for (SettingsFile file : SettingsFile.values()) {

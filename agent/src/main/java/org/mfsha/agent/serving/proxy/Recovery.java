@@ -28,7 +28,8 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.cluster.status.ResendOutcome;
-import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -116,7 +117,7 @@ public final class Recovery implements AutoCloseable {
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
 
-    private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, MasterConfig config) {
+    private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, Config config) {
         this.virtualIp = virtualIp;
         this.deletions = deletions;
         this.formerChunkservers = predecessor.chunkservers().size();
@@ -129,8 +130,8 @@ public final class Recovery implements AutoCloseable {
         this.expectation = new Registration.Expectation(
                 awaitedChunkservers.size(),
                 predecessor.lostHost(),
-                Duration.ofMillis(config.chunkserverWaitMillis()),
-                Duration.ofSeconds(config.replicationsDelaySeconds()));
+                Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS)),
+                Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS)));
         this.outageStartNanos =
                 BootClock.nanos() - predecessor.outage().orElse(UNKNOWN_OUTAGE).toNanos();
         this.absentPeers = new AbsentPeers(
@@ -138,7 +139,7 @@ public final class Recovery implements AutoCloseable {
                                 names("chunkserver", awaitedChunkservers, Set.of()),
                                 names("client", formerClients, predecessor.lostHost()))
                         .toList(),
-                () -> connectedPeers(config.ports().chunkservers()));
+                () -> connectedPeers(config.master().ports().chunkservers()));
         this.sockets = openProxy();
     }
 
@@ -170,7 +171,7 @@ public final class Recovery implements AutoCloseable {
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(
-            VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, MasterConfig config) {
+            VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, Config config) {
         return new Recovery(virtualIp, predecessor, deletions, config);
     }
 

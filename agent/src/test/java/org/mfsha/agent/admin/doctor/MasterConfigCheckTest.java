@@ -6,12 +6,10 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterPorts;
 
 final class MasterConfigCheckTest {
@@ -28,24 +26,7 @@ final class MasterConfigCheckTest {
     }
 
     private MasterConfigCheck check() {
-        return MasterConfigCheck.of(
-                new MasterConfig(
-                        directory,
-                        cfg,
-                        MasterPorts.DEFAULT,
-                        directory,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        30,
-                        SynchronousStandbys.Mode.OFF,
-                        0,
-                        0,
-                        List.of()),
-                NODE_ADDRESS);
+        return MasterConfigCheck.of(new MasterConfig(directory, cfg, MasterPorts.DEFAULT, directory), NODE_ADDRESS);
     }
 
     @Test

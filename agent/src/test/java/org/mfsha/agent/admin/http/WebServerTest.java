@@ -13,7 +13,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,56 +21,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.cluster.transport.Loopback;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ArchiveConfig;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.HooksConfig;
-import org.mfsha.agent.config.HttpConfig;
-import org.mfsha.agent.config.LocalConfig;
-import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.TimingConfig;
-import org.mfsha.core.NodeKind;
-import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.agent.config.TestConfig;
 
 final class WebServerTest {
     private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");
     private static final int PORT = 19_425;
-    private static final Path NOWHERE = Path.of("/nonexistent");
 
     private final Inet4Address host = new Loopback().host(1);
     private Optional<WebServer> server = Optional.empty();
 
     private WebServer start(int port) {
-        var self = new Node("m1", new Addresses(List.of(LOOPBACK)), NodeKind.CANDIDATE);
-        var config = new Config(
-                new ClusterConfig(self, List.of(self), 9_430, ElectionMode.MAJORITY, 0),
-                List.of(),
-                new TimingConfig(500, 100, 500, 50),
-                new MasterConfig(
-                        NOWHERE,
-                        NOWHERE,
-                        MasterPorts.DEFAULT,
-                        NOWHERE,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        1,
-                        30,
-                        SynchronousStandbys.Mode.OFF,
-                        0,
-                        0,
-                        List.of()),
-                new LocalConfig(NOWHERE, NOWHERE, NOWHERE, NOWHERE, System.Logger.Level.INFO),
-                new HttpConfig(host, port),
-                new ArchiveConfig(1, 1, 1, 1),
-                new HooksConfig(NOWHERE, 1),
-                List.of());
+        Config config = TestConfig.ofCandidate("m1", LOOPBACK.getHostAddress())
+                .set("HTTP_LISTEN", host.getHostAddress())
+                .set("HTTP_PORT", port)
+                .build();
         Snapshot snapshot = Snapshots.seenBy("m1");
         var created = new WebServer(config, () -> snapshot);
         server = Optional.of(created);

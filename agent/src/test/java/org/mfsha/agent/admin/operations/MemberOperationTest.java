@@ -32,6 +32,7 @@ import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.core.MemberSet;
@@ -82,7 +83,7 @@ final class MemberOperationTest {
 
     private PeerFilter filterFor(Members membership, String... voters) {
         return new PeerFilter(
-                config, new ElectionSettings(List.of(voters), config.timing().leaseMillis()), membership);
+                config, new ElectionSettings(List.of(voters), config.value(Key.LEASE_MILLIS)), membership);
     }
 
     private MemberOperation operation(Coordinator.View view) {

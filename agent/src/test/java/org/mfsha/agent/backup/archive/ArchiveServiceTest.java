@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.config.ArchiveConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.storage.DiskTrace;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
@@ -68,8 +69,8 @@ class ArchiveServiceTest {
                 return registrationDuration.get();
             }
         };
-        service =
-                new ArchiveService(source, store, new ArchiveConfig(30, 1L << 30, 24, 60), clock, clock::elapsedNanos);
+        Config config = TestConfig.ofCandidate("m1", "10.0.0.1").build();
+        service = new ArchiveService(source, store, config, clock, clock::elapsedNanos);
     }
 
     @AfterEach

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.config.ArchiveConfig;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
@@ -21,8 +20,9 @@ import org.mfsha.core.history.Lineage;
 class PrunerTest {
     private static final Lineage LINEAGE = ArchiveFixtures.lineage(1);
     private static final Branch BRANCH = new Branch(ArchiveFixtures.METADATA_ID, LINEAGE);
-    private static final ArchiveConfig SMALL = new ArchiveConfig(30, 1, 24, 60);
-    private static final ArchiveConfig LARGE = new ArchiveConfig(30, 1L << 30, 24, 60);
+    private static final long KEEP_DAYS = 30;
+    private static final long SMALL = 1;
+    private static final long LARGE = 1L << 30;
     private static final long DAY = 86_400;
 
     @TempDir
@@ -51,7 +51,7 @@ class PrunerTest {
 
     @Test
     void deletesOldestFilesOverSizeLimitButKeepsNewestSetAndReportsExcess() throws IOException {
-        List<Problem> problems = pruner().prune(BRANCH, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL);
 
         assertThat(isRestorable(99)).isFalse();
         assertThat(isRestorable(100)).isTrue();
@@ -67,7 +67,7 @@ class PrunerTest {
         content[content.length / 2] ^= 4;
         Files.write(last, content);
 
-        List<Problem> problems = pruner().prune(BRANCH, SMALL);
+        List<Problem> problems = pruner().prune(BRANCH, KEEP_DAYS, SMALL);
 
         assertThat(problems)
                 .last()
@@ -82,10 +82,10 @@ class PrunerTest {
                 .satisfies(item ->
                         assertThat(item.path().resolve(last.getFileName())).hasBinaryContent(content));
 
-        assertThat(pruner().prune(BRANCH, LARGE))
+        assertThat(pruner().prune(BRANCH, KEEP_DAYS, LARGE))
                 .as("reported until the operator deletes the quarantined file")
                 .containsExactly(problems.getLast());
-        pruner().prune(BRANCH, SMALL);
+        pruner().prune(BRANCH, KEEP_DAYS, SMALL);
         assertThat(isRestorable(10))
                 .as("the older checkpoint is now the newest intact one")
                 .isTrue();
@@ -94,11 +94,11 @@ class PrunerTest {
     @Test
     void deletesNothingWhileArchiveHasReader() throws IOException {
         try (Closeable _ = archive.lockShared()) {
-            pruner().prune(BRANCH, SMALL);
+            pruner().prune(BRANCH, KEEP_DAYS, SMALL);
             assertThat(archive.read().segments()).hasSize(4);
         }
 
-        pruner().prune(BRANCH, SMALL);
+        pruner().prune(BRANCH, KEEP_DAYS, SMALL);
 
         assertThat(archive.read().segments()).hasSize(2);
     }
@@ -107,12 +107,12 @@ class PrunerTest {
     void deletesExpiredQuarantinedFilesAndSegments() throws IOException {
         quarantine.quarantine(Files.writeString(directory.resolve("anything"), "at all"), "orphan", "a test");
         Pruner pruner = pruner();
-        pruner.prune(BRANCH, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
         assertThat(quarantine.retainedItems()).hasSize(1);
         assertThat(archive.read().segments()).hasSize(4);
         clock.advance(Duration.ofDays(40));
 
-        assertThat(pruner.prune(BRANCH, LARGE)).isEmpty();
+        assertThat(pruner.prune(BRANCH, KEEP_DAYS, LARGE)).isEmpty();
 
         assertThat(quarantine.retainedItems()).isEmpty();
         assertThat(archive.read().segments()).hasSize(2);
@@ -122,10 +122,10 @@ class PrunerTest {
     void briefClockJumpDeletesNothing() throws IOException {
         Pruner pruner = pruner();
         clock.jump(Duration.ofDays(365));
-        pruner.prune(BRANCH, LARGE);
-        pruner.prune(BRANCH, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
         clock.jump(Duration.ofDays(-365));
-        pruner.prune(BRANCH, LARGE);
+        pruner.prune(BRANCH, KEEP_DAYS, LARGE);
 
         assertThat(archive.read().segments()).hasSize(4);
     }

@@ -18,26 +18,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.mfsha.agent.config.Addresses;
-import org.mfsha.agent.config.ArchiveConfig;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ElectionMode;
-import org.mfsha.agent.config.HooksConfig;
-import org.mfsha.agent.config.HttpConfig;
-import org.mfsha.agent.config.LocalConfig;
-import org.mfsha.agent.config.MasterConfig;
-import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.TimingConfig;
+import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterLauncher.Kernel;
 import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.core.NodeKind;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
-import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
@@ -257,41 +245,19 @@ public final class PrivateHost implements AutoCloseable {
     }
 
     private Config config(Path program) throws IOException {
-        var self = new Node("a", Addresses.parse("10.0.0.1"), NodeKind.CANDIDATE);
         Path guard = Path.of(System.getProperty("mfsha.root"), "build", "native", "mfsha-guard");
         if (!Files.isExecutable(guard)) {
             throw new IOException(guard + " is missing: run make build");
         }
-        return new Config(
-                new ClusterConfig(self, List.of(self), 9_500, ElectionMode.MAJORITY, 1_200),
-                List.of(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 32, tag)),
-                new TimingConfig(500, 100, 500, 50),
-                new MasterConfig(
-                        program,
-                        root.resolve("mfsmaster.cfg"),
-                        MasterPorts.DEFAULT,
-                        root.resolve("installation"),
-                        3_000,
-                        10_000,
-                        1_000,
-                        24,
-                        24,
-                        60,
-                        30,
-                        SynchronousStandbys.Mode.OFF,
-                        0,
-                        0,
-                        List.of()),
-                new LocalConfig(
-                        root.resolve("key"),
-                        root.resolve("data"),
-                        root.resolve("socket"),
-                        guard,
-                        System.Logger.Level.INFO),
-                new HttpConfig(self.masterAddress(), 0),
-                new ArchiveConfig(30, 1L << 30, 24, 60),
-                new HooksConfig(Path.of("/nonexistent"), 1),
-                List.of());
+        return TestConfig.ofCandidate("a", "10.0.0.1")
+                .virtualIp(new VirtualIpConfig((Inet4Address) InetAddress.getByName("10.0.0.100"), 32, tag))
+                .set("MASTER_PROGRAM", program)
+                .set("MASTER_CFG", root.resolve("mfsmaster.cfg"))
+                .set("MASTER_DATA_PATH", root.resolve("installation"))
+                .set("DATA_PATH", root.resolve("data"))
+                .set("GUARD_PROGRAM", guard)
+                .set("SYNCHRONOUS", "off")
+                .build();
     }
 
     static String execute(String... command) throws IOException {
