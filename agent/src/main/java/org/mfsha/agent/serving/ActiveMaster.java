@@ -21,7 +21,6 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
@@ -94,7 +93,7 @@ public final class ActiveMaster implements AutoCloseable {
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
-            Config settings,
+            SynchronousStandbys.Mode syncMode,
             InetAddress nodeAddress,
             LongSupplier leaseUntilNanos,
             VirtualIp virtualIp,
@@ -113,7 +112,7 @@ public final class ActiveMaster implements AutoCloseable {
         var localMaster = new InetSocketAddress(nodeAddress, virtualIp.ports().metaloggers());
         this.tailer = ChangelogTailer.start(directory(), localMaster, leaderLog, events::selfChanged);
         this.sync = new SyncController(
-                settings.synchronous(),
+                syncMode,
                 firstVersion,
                 () -> {
                     var _ = tailer.poll();
@@ -141,7 +140,7 @@ public final class ActiveMaster implements AutoCloseable {
         this.health = new HealthCheck(
                 virtualIp,
                 master()::cpuTime,
-                Duration.ofMillis(settings.value(Key.MASTER_HANG_MILLIS)),
+                () -> Duration.ofMillis(cluster.members().config().value(Key.MASTER_HANG_MILLIS)),
                 HangDetector.countConsecutiveFailures(lineage),
                 (reason, lasted) -> cluster.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
                 () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),

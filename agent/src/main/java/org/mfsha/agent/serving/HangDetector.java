@@ -2,6 +2,7 @@ package org.mfsha.agent.serving;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 
@@ -22,7 +23,7 @@ final class HangDetector {
 
     private static final long FAILURE_DECAY_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    private final long hangNanos;
+    private final Supplier<Duration> hangTimeout;
     private final int consecutiveFailures;
     private final long startedAt;
     private long lastReplyAt;
@@ -30,12 +31,12 @@ final class HangDetector {
     private Duration cpuTime = Duration.ZERO;
 
     /**
-     * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
+     * @param hangTimeout supplies how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
      * @param now the time at which mfsmaster started to serve; all times are nanoseconds on the same clock
      */
-    HangDetector(Duration hangTimeout, int consecutiveFailures, long now) {
-        this.hangNanos = hangTimeout.toNanos();
+    HangDetector(Supplier<Duration> hangTimeout, int consecutiveFailures, long now) {
+        this.hangTimeout = hangTimeout;
         this.consecutiveFailures = consecutiveFailures;
         this.startedAt = now;
         this.lastReplyAt = now;
@@ -74,7 +75,7 @@ final class HangDetector {
 
     /** Returns whether the last reply is older than the configured hang timeout, regardless of CPU use. */
     boolean isReplyOverdue(long now) {
-        return now - lastReplyAt >= hangNanos;
+        return now - lastReplyAt >= hangTimeout.get().toNanos();
     }
 
     /** Returns whether mfsmaster is considered hung. */
@@ -83,7 +84,7 @@ final class HangDetector {
         // cancels one failure.
         long doublings =
                 Math.clamp(consecutiveFailures - 1 - (now - startedAt) / FAILURE_DECAY_NANOS, 0, MAX_DOUBLINGS);
-        long timeout = hangNanos << doublings;
+        long timeout = hangTimeout.get().toNanos() << doublings;
         return now - Math.max(lastReplyAt, lastProgressAt) >= timeout || now - lastReplyAt >= timeout * BUSY_FACTOR;
     }
 }

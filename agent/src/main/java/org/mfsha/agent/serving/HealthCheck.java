@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +33,7 @@ final class HealthCheck implements AutoCloseable {
     private final VirtualIp virtualIp;
     private final Supplier<Duration> cpuTime;
     private final HangDetector hangDetector;
-    private final Duration probeTimeout;
+    private final Supplier<Duration> hangTimeout;
     private final HangListener whileHung;
     private final Runnable onRecovered;
     private final BooleanSupplier repliesHeld;
@@ -53,7 +55,7 @@ final class HealthCheck implements AutoCloseable {
 
     /**
      * @param cpuTime supplies the total CPU time of the mfsmaster process
-     * @param hangTimeout how long mfsmaster may fail to reply while it uses no CPU time
+     * @param hangTimeout supplies how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
      * @param whileHung called repeatedly while mfsmaster is hung
      * @param onRecovered called when mfsmaster is no longer hung
@@ -64,7 +66,7 @@ final class HealthCheck implements AutoCloseable {
     HealthCheck(
             VirtualIp virtualIp,
             Supplier<Duration> cpuTime,
-            Duration hangTimeout,
+            Supplier<Duration> hangTimeout,
             int consecutiveFailures,
             HangListener whileHung,
             Runnable onRecovered,
@@ -73,7 +75,7 @@ final class HealthCheck implements AutoCloseable {
         this.virtualIp = virtualIp;
         this.cpuTime = cpuTime;
         this.hangDetector = new HangDetector(hangTimeout, consecutiveFailures, BootClock.nanos());
-        this.probeTimeout = hangTimeout.compareTo(MAX_PROBE_TIMEOUT) < 0 ? hangTimeout : MAX_PROBE_TIMEOUT;
+        this.hangTimeout = hangTimeout;
         this.whileHung = whileHung;
         this.onRecovered = onRecovered;
         this.repliesHeld = repliesHeld;
@@ -165,7 +167,8 @@ final class HealthCheck implements AutoCloseable {
         Optional<MasterProbe> probe = existing;
         try {
             if (probe.isEmpty()) {
-                probe = Optional.of(virtualIp.probeMaster(probeTimeout));
+                Duration timeout = Collections.min(List.of(hangTimeout.get(), MAX_PROBE_TIMEOUT));
+                probe = Optional.of(virtualIp.probeMaster(timeout));
             }
             probe.get().version();
             hangDetector.recordReply(BootClock.nanos());

@@ -250,7 +250,7 @@ public final class LeaderController {
                     standby,
                     result.leaderLog(),
                     recovery,
-                    settings,
+                    settings.synchronous(),
                     launcher.nodeAddress(),
                     () -> leaseUntilNanos(epoch),
                     virtualIp,

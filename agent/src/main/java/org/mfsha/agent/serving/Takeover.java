@@ -201,7 +201,7 @@ public final class Takeover {
      * candidate would have to do as well.
      */
     private void awaitListening(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
-        var detector = new HangDetector(startTimeout, 0, BootClock.nanos());
+        var detector = new HangDetector(() -> startTimeout, 0, BootClock.nanos());
         while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
             long now = BootClock.nanos();
             detector.recordCpuTime(standby.master().cpuTime(), now);

@@ -196,7 +196,8 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     void reconfigure(UnaryOperator<Settings> change) throws Exception {
-        replica.reconfigure(config(change.apply(settings)));
+        cluster.members().reconfigure(config(change.apply(settings)));
+        replica.reconfigure(cluster.members().config());
         awaitIdle();
     }
 

@@ -202,6 +202,15 @@ final class LeadershipTest {
     }
 
     @Test
+    void reloadedHangTimeoutAppliesToServingMaster() throws Exception {
+        lead();
+
+        node.reconfigure(settings -> settings.withHangMillis(100));
+
+        node.awaitProblem("so it is restarted only after 30 s");
+    }
+
+    @Test
     void reportsKilledMasterAsLostWithoutWaitingForItsExit() throws Exception {
         lead();
         node.guard.onNext("kill", () -> node.guard.report("killed"));

@@ -11,7 +11,7 @@ class HangDetectorTest {
 
     @Test
     void masterWithoutProgressIsHungAfterTimeout() {
-        var detector = new HangDetector(TIMEOUT, 0, 0);
+        var detector = new HangDetector(() -> TIMEOUT, 0, 0);
         detector.recordReply(seconds(10));
         detector.recordCpuTime(Duration.ofNanos(seconds(10)), seconds(10));
 
@@ -21,7 +21,7 @@ class HangDetectorTest {
 
     @Test
     void busyMasterIsHungOnlyAfterTenMinutes() {
-        var detector = new HangDetector(TIMEOUT, 0, 0);
+        var detector = new HangDetector(() -> TIMEOUT, 0, 0);
         for (int second = 1; second < 600; second++) {
             detector.recordCpuTime(Duration.ofNanos(seconds(second)), seconds(second));
             assertThat(detector.isHung(seconds(second))).isFalse();
@@ -46,7 +46,7 @@ class HangDetectorTest {
      * Returns the number of seconds without progress after which an mfsmaster with the given uptime is considered hung.
      */
     private static long secondsUntilHung(int failures, long uptimeSeconds) {
-        var detector = new HangDetector(TIMEOUT, failures, 0);
+        var detector = new HangDetector(() -> TIMEOUT, failures, 0);
         detector.recordReply(seconds(uptimeSeconds));
         detector.recordCpuTime(Duration.ofNanos(seconds(uptimeSeconds)), seconds(uptimeSeconds));
         long second = 0;
