@@ -254,6 +254,8 @@ public final class RecoveryPolicy {
         return !inheritedLocks.isEmpty()
                 || !bufferedWrites.isEmpty()
                 || scheduler.delaysWriteEnd()
+                // After the handover, a successor would not learn how long this write sleeps if it fails again.
+                || clients.stream().anyMatch(RecoveryPolicy::hasResentWrite)
                 || awaitsResends(now);
     }
 
@@ -299,7 +301,15 @@ public final class RecoveryPolicy {
         Stream<String> absent = awaitedSessions()
                 .filter(session -> sessions.isPending(session, now))
                 .map(session -> "session " + session + " to reconnect and resend its requests");
-        return Stream.of(absent, inheritedLocks.describe(now), bufferedWrites.describe(), chunkRepair.describe())
+        Stream<String> resentWrites = clients.stream()
+                .filter(RecoveryPolicy::hasResentWrite)
+                .map(client -> "the reply to a resent write of session " + client.session());
+        return Stream.of(
+                        absent,
+                        resentWrites,
+                        inheritedLocks.describe(now),
+                        bufferedWrites.describe(),
+                        chunkRepair.describe())
                 .flatMap(events -> events);
     }
 

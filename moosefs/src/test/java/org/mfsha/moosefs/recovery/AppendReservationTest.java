@@ -365,6 +365,22 @@ final class AppendReservationTest {
     }
 
     @Test
+    void doesNotRecoverAfterASwitchoverWhileAResentWriteIsUnanswered() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        scenario.registration(Scenario.FINISHED);
+        scenario.reconnect(2);
+        Mount writer = scenario.reconnect(1);
+        writer.assertForwarded(write(1, FILE));
+        scenario.advance(10_000);
+        assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
+
+        writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
+
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
+
+    @Test
     void passesTheBackoffOfAnUnansweredResentWriteToTheSuccessor() {
         var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, Map.of()), true, Duration.ofSeconds(5));
         scenario.reconnect(2);

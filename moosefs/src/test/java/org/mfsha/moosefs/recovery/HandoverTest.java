@@ -309,6 +309,7 @@ final class HandoverTest {
 
         writer.assertForwarded(ClientPackets.writeEnd(1, 5, 70));
         writer.assertDelivered(status(436, 1, 0));
+        late.assertDelivered(status(436, 1, 0));
 
         assertThat(switched.policy.isRecovered(switched.now)).isTrue();
     }
