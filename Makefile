@@ -137,6 +137,9 @@ docs: ## Build a searchable site from the documentation: build/site/index.html
 
 release: setup ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
 	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
+	@grep -q -e '-SNAPSHOT</revision>' pom.xml || git grep -q -e '-SNAPSHOT</revision>' HEAD^ -- pom.xml \
+	    || { echo "make release: only one commit may carry a release's version;" \
+	    "the preceding commit must have a -SNAPSHOT version" >&2; exit 1; }
 	@[ ! -d "$$(scripts/find-jdk)/system-libraries" ] || { echo "make release: this JDK needs bundled system libraries," \
 	    "which receive no security updates; set JAVA_HOME to Temurin" >&2; exit 1; }
 	@rm -rf $(HOME_DIR) build/native $(MODULES:%=%/target)

@@ -6,7 +6,7 @@
 
   <groupId>org.mfsha</groupId>
   <artifactId>mfsha</artifactId>
-  <version>0.1.1-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>mfsha</name>
   <description>Automatic master failover for MooseFS Community Edition</description>
@@ -26,6 +26,8 @@
   </modules>
 
   <properties>
+    <!-- The only place that states the version; see docs/development/releasing.md. -->
+    <revision>0.2.0-SNAPSHOT</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.mfsha</groupId>
     <artifactId>mfsha</artifactId>
-    <version>0.1.1-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>mfsha-core</artifactId>
