@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +51,40 @@ final class GuideTest {
                         .isTrue();
             }
         }
+    }
+
+    @Test
+    void readmeInstallsWithCommandsOfQuickStartInSameOrder() {
+        List<String> readme = commandsOnHosts(GuideDocument.read("README.md").blocks());
+        assertThat(readme).isNotEmpty();
+        assertThat(commandsOnHosts(GuideLabTest.GUIDE.getFirst().blocks())).containsSubsequence(readme);
+    }
+
+    private static List<String> commandsOnHosts(List<CodeBlock> blocks) {
+        return steps(blocks)
+                .filter(step -> !step.hosts().contains(CodeBlock.CHECKOUT))
+                .flatMap(step -> step.hosts().stream().map(host -> host + ": " + withoutComment(step)))
+                .toList();
+    }
+
+    @Test
+    void continuousIntegrationRunsEveryMakeCommandOfReadme() throws Exception {
+        var scripts = new StringBuilder();
+        for (String file : List.of(".github/workflows/ci.yml", ".ci/run", ".ci/test-parts")) {
+            scripts.append(Files.readString(Path.of(System.getProperty("mfsha.root"), file)));
+        }
+        assertThat(steps(GuideDocument.read("README.md").blocks()).filter(Step::isMakeTarget))
+                .isNotEmpty()
+                .allSatisfy(step -> assertThat(scripts)
+                        .containsPattern("(?m)^[^#\n]*" + withoutComment(step).replace(" ", "( --\\S+)* ") + "\\s"));
+    }
+
+    private static Stream<Step> steps(List<CodeBlock> blocks) {
+        return blocks.stream().flatMap(block -> block.steps(Hosts.NAMES).stream());
+    }
+
+    private static String withoutComment(Step step) {
+        return step.command().replaceFirst(" +#.*", "");
     }
 
     @Test

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 
-/** Runs the commands of the README in the source checkout, as a new user would. */
+/**
+ * Runs the README's lab commands in the source checkout, as a new user would. {@link GuideTest} checks that its other
+ * commands are run elsewhere.
+ */
 @Tag("long")
 @RequiresLab
 @Timeout(120)
@@ -34,6 +37,7 @@ class ReadmeLabTest {
     void readmeCommandsCreateAndRemoveDemoCluster() throws Exception {
         List<Step> steps = GuideDocument.read("README.md").blocks().stream()
                 .flatMap(block -> block.steps(List.of()).stream())
+                .filter(step -> step.hosts().contains(CodeBlock.CHECKOUT) && !step.isMakeTarget())
                 .toList();
         assertThat(steps).extracting(Step::command).first().asString().startsWith("bin/lab up");
         assertThat(steps).extracting(Step::command).last().asString().startsWith("bin/lab down");

@@ -27,6 +27,11 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
     private static final Pattern SIZE = Pattern.compile("\\b[0-9.]+ [KMGT]?i?B\\b");
     private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
+    /** Returns whether the command runs make. A test cannot run it, because it would replace the build under test. */
+    boolean isMakeTarget() {
+        return command.startsWith("make ");
+    }
+
     /** Returns the input for the command's interactive prompts, one line per prompt. */
     String input() {
         return prompts().stream()
