@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * The code blocks of a Markdown document for operators.
  *
- * @param name the path of the document in the source checkout
+ * @param name the path of the document, absolute or relative to the source checkout
  * @param blocks all fenced code blocks, in order
  */
 record GuideDocument(String name, List<CodeBlock> blocks) {
@@ -38,9 +38,17 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return new GuideDocument(name, List.copyOf(blocks));
     }
 
+    /** Returns the commands under a level-2 heading, in order. */
+    List<Step> steps(String chapter) {
+        return blocks.stream()
+                .filter(block -> block.chapter().equals(chapter))
+                .flatMap(block -> block.steps(Hosts.NAMES).stream())
+                .toList();
+    }
+
     private static List<String> lines(String name) {
         try {
-            return Files.readAllLines(Path.of(System.getProperty("mfsha.root"), name));
+            return Files.readAllLines(Path.of(System.getProperty("mfsha.root")).resolve(name));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

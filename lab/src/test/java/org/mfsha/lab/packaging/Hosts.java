@@ -82,6 +82,14 @@ final class Hosts implements AutoCloseable {
         }
     }
 
+    /** Replaces the package file in root's home directory on every host, without installing it. */
+    void replacePackageFile(Path debianPackage) throws IOException, InterruptedException {
+        for (Machine machine : machines.values()) {
+            machine.run("sh", "-c", "rm /root/mfsha_*.deb");
+            Files.copy(debianPackage, machine.file("/root/" + debianPackage.getFileName()));
+        }
+    }
+
     private void connect() throws IOException, InterruptedException {
         Machine witness = machines.get("w1");
         witness.run("ip", "link", "add", "eth0", "type", "bridge");
@@ -132,6 +140,12 @@ final class Hosts implements AutoCloseable {
         Files.writeString(
                 machine.file("/etc/network/interfaces"), "iface eth0 inet static\n    address " + address + "/24\n");
         machine.run("systemctl", "restart", "lab-network");
+    }
+
+    /** Makes a candidate disappear without closing its connections. {@link #awaitReboot} starts it again. */
+    void crash(String name) throws IOException, InterruptedException {
+        machine("w1").isolate(machine(name));
+        machine(name).kill();
     }
 
     /** Waits until a candidate that is rebooting has started its services again. */
@@ -238,7 +252,8 @@ final class Hosts implements AutoCloseable {
                         || List.of("leader", "witness", "maintenance").contains(node.role()));
     }
 
-    private Optional<AgentStatus> leader() {
+    /** Returns the status that the leader reports, or empty if there is no leader. */
+    Optional<AgentStatus> leader() {
         return machines.values().stream()
                 .flatMap(machine -> machine.status().stream())
                 .filter(AgentStatus::isLeader)

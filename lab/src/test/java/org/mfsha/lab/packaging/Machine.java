@@ -57,6 +57,11 @@ final class Machine implements AutoCloseable {
         return machine;
     }
 
+    /** Kills all processes of the machine at once. Its files remain, including data that was not fsynced. */
+    void kill() throws IOException, InterruptedException {
+        Commands.run("kill", "-KILL", initPid);
+    }
+
     /** Waits until the machine has shut down, and boots it with its files but without a network. */
     void bootAfterShutdown() throws IOException, InterruptedException, TimeoutException {
         Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
@@ -79,6 +84,11 @@ final class Machine implements AutoCloseable {
             all.addAll(command);
             Commands.run(all);
         }
+    }
+
+    /** Drops all traffic of another machine, which does not notice it, by removing its port from the bridge. */
+    void isolate(Machine other) throws IOException, InterruptedException {
+        run("ip", "link", "set", other.port(), "nomaster");
     }
 
     /**

@@ -23,17 +23,24 @@ final class PackageFile {
 
     /** Returns the package with the given suffix that {@code make deb} or {@code make packages} built last. */
     static Path built(String suffix) throws IOException {
-        return find(suffix)
+        return find(directory(), suffix)
                 .orElseThrow(() ->
                         new IOException("no " + suffix + " package found in " + directory() + ": run `make packages`"));
     }
 
     static boolean isBuilt(String suffix) throws IOException {
-        return find(suffix).isPresent();
+        return find(directory(), suffix).isPresent();
     }
 
-    private static Optional<Path> find(String suffix) throws IOException {
-        try (Stream<Path> files = Files.exists(directory()) ? Files.list(directory()) : Stream.empty()) {
+    /** Returns the Debian package that {@code scripts/previous-release} has built. */
+    static Path previousRelease() throws IOException {
+        return find(directory().resolveSibling("previous-release"), ".deb")
+                .orElseThrow(
+                        () -> new IOException("the previous release is missing: run `make test-all PART=upgrade`"));
+    }
+
+    private static Optional<Path> find(Path directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
             return files.filter(file -> file.toString().endsWith(suffix)).findFirst();
         }
     }

@@ -1,0 +1,140 @@
+package org.mfsha.lab.packaging;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import org.mfsha.lab.system.Commands;
+
+/** Runs the commands of a {@link GuideDocument} on the hosts, as an operator would. Not thread-safe. */
+final class GuideRunner {
+    /** The operator's time zone. */
+    static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
+
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+
+    /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
+    private static final Pattern READ_ONLY_COMMANDS =
+            Pattern.compile("(?:mfsha (?:status|doctor|history|archive list|member list|switchover --dry-run)"
+                    + "|systemctl status|curl)\\b.*");
+
+    private static final String LIST_ALARMS = """
+            systemctl --failed --no-legend
+            curl -sS localhost:9431/status | tr -d ' \\n' | grep -q '"problems":\\[]' || mfsha status
+            mfsha doctor --json | grep -q '"worst" *: "none"' || mfsha doctor
+            [ ! -d /var/lib/mfsha/replicas ] || mfsha archive verify | grep -v ' 0 corrupt$'
+            true
+            """;
+
+    /** The journal cannot assign the message of a process that has already exited to a unit, so none is selected. */
+    private static final String LIST_NEW_ERRORS = """
+            journalctl --quiet --cursor-file=/root/cursor -t mfsha -t mfsmaster -t mfsha-validation \
+                | grep -E ' ERROR |\\[error]|Exception'
+            true
+            """;
+
+    /** Maps example values in the guide to the real values that a reader would substitute. */
+    private final Map<String, String> substitutions = new LinkedHashMap<>();
+
+    private final Hosts hosts;
+
+    /** Creates a runner that ignores the errors that the hosts have logged so far. */
+    GuideRunner(Hosts hosts) throws IOException, InterruptedException {
+        this.hosts = hosts;
+        for (String host : Hosts.NAMES) {
+            hosts.machine(host).run("journalctl", "--cursor-file=/root/cursor");
+        }
+    }
+
+    static boolean isReadOnly(Step step) {
+        return READ_ONLY_COMMANDS.matcher(step.command()).matches();
+    }
+
+    /** Replaces an example value in all further commands. */
+    void substitute(String example, String real) {
+        substitutions.put(example, real);
+    }
+
+    /**
+     * Returns everything that would worry the operator of a healthy cluster. A state may take a moment to clear.
+     *
+     * @param chapter the chapter that has just ended, for the descriptions
+     */
+    List<String> alarms(String chapter) throws Exception {
+        hosts.awaitSteadyState();
+        List<String> found = new ArrayList<>();
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        for (String host : Hosts.NAMES) {
+            String alarms;
+            do {
+                alarms = hosts.machine(host).run("bash", "-c", LIST_ALARMS);
+            } while (!alarms.isEmpty() && System.nanoTime() - deadline < 0);
+            alarms += hosts.machine(host).run("bash", "-c", LIST_NEW_ERRORS);
+            if (!alarms.isEmpty()) {
+                found.add(host + " after \"" + chapter + "\":\n" + alarms);
+            }
+        }
+        return found;
+    }
+
+    /** Runs a step on all of its hosts concurrently, and returns the deviations from the guide. */
+    List<String> run(GuideDocument document, Step step) throws Exception {
+        if (!isReadOnly(step)) {
+            hosts.awaitSteadyState();
+        }
+        List<String> failures = new ArrayList<>();
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Future<Optional<String>>> outcomes = step.hosts().stream()
+                    .map(host -> executor.submit(() -> runOn(document, step, host)))
+                    .toList();
+            for (Future<Optional<String>> outcome : outcomes) {
+                outcome.get().ifPresent(failures::add);
+            }
+        }
+        if (step.command().endsWith("systemctl reboot")) {
+            hosts.awaitReboot(step.hosts().getFirst());
+        }
+        return failures;
+    }
+
+    private String substituteExamples(String command) {
+        String real = command;
+        for (Map.Entry<String, String> substitution : substitutions.entrySet()) {
+            real = real.replace(substitution.getKey(), substitution.getValue());
+        }
+        return real;
+    }
+
+    /**
+     * Runs a step on one host. Returns a description of the deviation from the guide, with the line number, or empty if
+     * there is none.
+     */
+    private Optional<String> runOn(GuideDocument document, Step step, String host)
+            throws IOException, InterruptedException {
+        String command = substituteExamples(step.command());
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        while (true) {
+            Commands.Result result = hosts.machine(host)
+                    .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
+            Optional<String> failure = step.firstMissingLine(result.output())
+                    .map(line -> "expected output is missing: " + line)
+                    .or(() -> Optional.of("the setup reports a finding")
+                            .filter(_ -> command.matches(".*mfsha (init|join).*"))
+                            .filter(_ -> result.output().matches("(?s).*\n(WARNING|CRITICAL) .*")))
+                    .or(() -> Optional.of("the command failed")
+                            .filter(_ -> step.expectedOutput().isEmpty() && result.exit() != 0));
+            if (failure.isEmpty() || !isReadOnly(step) || System.nanoTime() > deadline) {
+                return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
+                        + "\n" + reason + "\n" + result.output());
+            }
+        }
+    }
+}
