@@ -16,9 +16,7 @@ final class Sessions {
     private static final long RESEND_WINDOW =
             MooseConstants.RETRY_STEP.multipliedBy(2).plusMillis(100).toNanos();
 
-    /** Covers a client that missed the new leader's TCP reset, and whose first reconnection fails. */
-    private static final long RECONNECT_TIMEOUT =
-            MooseConstants.SILENCE_TIMEOUT.plusSeconds(5).toNanos();
+    private static final long RECONNECT_TIMEOUT = MooseConstants.RECONNECT_TIMEOUT.toNanos();
 
     /** No reconnection fails during a shorter outage. */
     private static final long RECONNECT_INTERVAL = MooseConstants.RECONNECT_INTERVAL.toNanos();

@@ -44,8 +44,8 @@ final class ChunkLockTracker implements Tracker {
      */
     private static final long FAR_FUTURE_SECONDS = 3_600;
 
-    /** A client drops a silent connection, so it cannot miss older messages. */
-    private static final long RECENT_SECONDS = MooseConstants.SILENCE_TIMEOUT.toSeconds() + 2;
+    /** A client that reconnects in time cannot have missed older messages. Entries have whole seconds. */
+    private static final long RECENT_SECONDS = MooseConstants.RECONNECT_TIMEOUT.toSeconds() + 1;
 
     private static final int MAX_RECENT_WRITES = 4_096;
 
@@ -208,7 +208,7 @@ final class ChunkLockTracker implements Tracker {
             return Duration.ZERO;
         }
         long pauseSeconds = lock.lockedUntilSeconds() - LOCK_SECONDS - previous.seconds;
-        if (pauseSeconds > RECENT_SECONDS) {
+        if (pauseSeconds > MooseConstants.MAX_RETRY_SLEEP.toSeconds() + 2) {
             return Duration.ZERO;
         }
         Duration sleep = MooseConstants.RETRY_STEP.plusSeconds(pauseSeconds + 1); // Entries have whole seconds.

@@ -22,6 +22,9 @@ public final class MooseConstants {
     /** A mount drops a connection on which it receives nothing for this time (mastercomm.c, sock_timeout). */
     public static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
 
+    /** Covers a client that missed the new leader's TCP reset, and whose first reconnection fails. */
+    public static final Duration RECONNECT_TIMEOUT = SILENCE_TIMEOUT.plusSeconds(5);
+
     /** A mount's sleep after a failed reconnection (mastercomm.c, fs_receive_thread). */
     public static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(2);
 

@@ -184,8 +184,9 @@ class TakeoverEntriesTest {
                 "950|WRITE(5,0,1,1):71",
                 "950|WRITE(5,1,1,1):72",
                 "951|WRITE(6,0,1,1):73",
-                "980|UNLOCK(71)",
-                "995|UNLOCK(72)");
+                "978|UNLOCK(71)",
+                "980|UNLOCK(72)",
+                "995|ACCESS(6)");
 
         assertThat(planWithProxy(planner).inherited().recentWrites())
                 .containsExactly(new InheritedState.RecentWrite(72, 5, 1), new InheritedState.RecentWrite(73, 6, 0));
