@@ -49,6 +49,11 @@ public final class NativeSocket implements AutoCloseable {
         }
     }
 
+    /** See {@link FileDescriptor#awaitReadable}. */
+    public boolean awaitReadable(Duration timeout) throws LinuxException {
+        return descriptor.awaitReadable(timeout);
+    }
+
     /** Returns the next datagram; empty if none arrived before the timeout or a signal interrupted the wait. */
     public Optional<byte[]> receive(Duration timeout) throws LinuxException {
         descriptor.awaitReadable(timeout);

@@ -33,6 +33,9 @@ public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
     public static final Duration RETRY = Duration.ofMillis(50);
 
+    /** Replaces {@link #RETRY} while a leader has nothing to send or to repeat. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMillis(250);
+
     /** A leader without a quorum loses its lease. With this margin, it has done so before it stops holding commands. */
     static final long HOLD_MARGIN = Duration.ofMillis(200).toNanos();
 
@@ -318,7 +321,19 @@ public final class DeletionRecord {
         environment.send(node, Deletions.of(Kind.QUERY, query.serial(), query.after()));
     }
 
-    /** Sends what is due, and applies the timeouts. A candidate calls this at least at the interval {@link #RETRY}. */
+    /**
+     * Returns the longest time until the next call of {@link #advance}. It is short on a standby too, because
+     * {@link #startServing} can be called at any time.
+     */
+    public synchronized Duration advanceInterval() {
+        boolean idle = serving
+                && entries.isEmpty()
+                && Stream.of(held, unconfirmed, unsent, unsentFinished).allMatch(Collection::isEmpty)
+                && collectedFrom.containsAll(environment.peers());
+        return idle ? IDLE_INTERVAL : RETRY;
+    }
+
+    /** Sends what is due, and applies the timeouts. A candidate calls this after each {@link #advanceInterval}. */
     public synchronized void advance(long now) {
         if (serving && !environment.isLeader()) {
             stopServing(now);

@@ -93,7 +93,7 @@ public final class DeletionRecorder implements AutoCloseable {
             while (closed.getCount() > 0 && BootClock.nanos() < checkAt) {
                 for (int count = 0; count < MAX_BATCH; count++) {
                     Optional<SegmentQueue.Segment> next =
-                            queue.receive(count == 0 ? DeletionRecord.RETRY : Duration.ZERO);
+                            queue.receive(count == 0 ? record.advanceInterval() : Duration.ZERO);
                     if (next.isEmpty()) {
                         break;
                     }

@@ -28,6 +28,7 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.ReplyQueue;
+import org.mfsha.linux.net.RulesetWatch;
 
 /**
  * The leader side of synchronous replication: releases a reply of mfsmaster only after every synchronous standby has
@@ -42,6 +43,9 @@ final class SyncReplication implements AutoCloseable {
      * quorum has recorded the smaller in-sync set.
      */
     private static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
+
+    /** Only limits how long the thread outlives this object, because every change of the ruleset ends the wait. */
+    private static final Duration RULESET_WATCH_TIMEOUT = Duration.ofSeconds(3);
 
     private static final long CHECK_INTERVAL_MILLIS = 50;
     private static final long RETRY_MILLIS = 100;
@@ -248,8 +252,11 @@ final class SyncReplication implements AutoCloseable {
 
     /** Reinstalls the firewall rules if the ruleset was flushed, which would let all replies bypass the queue. */
     private void restoreFirewallRules() {
-        try {
+        try (RulesetWatch watch = RulesetWatch.open()) {
             virtualIp.restoreRules();
+            if (watch.awaitChange(RULESET_WATCH_TIMEOUT) && closed.getCount() > 0) {
+                virtualIp.restoreRules();
+            }
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not check or restore the firewall rules", e);
         }

@@ -158,6 +158,23 @@ class DeletionRecordTest {
     }
 
     @Test
+    void onlyLeaderWithNothingToSendOrCollectAdvancesLessOften() {
+        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionRecord.RETRY);
+        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+
+        delete(m1);
+        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        run(10);
+        m1.record.finished(List.of(DELETION));
+        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        run(60);
+        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionRecord.RETRY);
+
+        takeOver(m1, m2); // m1 does not reply.
+        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+    }
+
+    @Test
     void holdsOnlyTheCommandsConnectionUntilAnotherVoterHasRecordedIt() {
         m2.reachable = false;
         witness.reachable = false;

@@ -13,6 +13,8 @@ import org.mfsha.linux.NativeSocket;
 
 /** Sends requests to the kernel's network stack over a netlink socket (netlink(7)). */
 final class Netlink implements AutoCloseable {
+    static final int AF_NETLINK = 16;
+    static final int SOCK_RAW = 3;
     static final int ROUTE = 0;
     static final int SOCK_DIAG = 4;
     static final int NETFILTER = 12;
@@ -25,8 +27,6 @@ final class Netlink implements AutoCloseable {
     /** NLM_F_REQUEST and NLM_F_DUMP. */
     static final short REQUEST_DUMP = 0x301;
 
-    private static final int AF_NETLINK = 16;
-    private static final int SOCK_RAW = 3;
     private static final short ERROR = 2;
     private static final short DONE = 3;
     private static final int ALIGNMENT = 4;
@@ -42,6 +42,15 @@ final class Netlink implements AutoCloseable {
 
     static Netlink open(int protocol) throws IOException {
         return new Netlink(NativeSocket.open(AF_NETLINK, SOCK_RAW, protocol));
+    }
+
+    /** Builds a struct sockaddr_nl without a port, and with a mask of multicast groups. */
+    static byte[] address(int groups) {
+        return ByteBuffer.allocate(12)
+                .order(ByteOrder.nativeOrder())
+                .putShort((short) AF_NETLINK)
+                .putInt(8, groups)
+                .array();
     }
 
     /** Allocates a request of the given total length and writes its struct nlmsghdr. */
@@ -120,13 +129,9 @@ final class Netlink implements AutoCloseable {
     }
 
     private void send(ByteBuffer request) throws IOException {
-        byte[] kernelAddress = ByteBuffer.allocate(12)
-                .order(ByteOrder.nativeOrder())
-                .putShort((short) AF_NETLINK)
-                .array();
         byte[] requestBytes = new byte[request.capacity()];
         request.rewind().get(requestBytes);
-        socket.send(requestBytes, kernelAddress);
+        socket.send(requestBytes, address(0));
     }
 
     private ByteBuffer receive() throws IOException {

@@ -36,6 +36,7 @@ public final class TcpConnections {
     private static final short SOCK_DIAG_BY_FAMILY = 20;
     private static final short SOCK_DESTROY = 21;
     private static final short NLM_F_REQUEST_ACK = 5;
+    private static final byte TCP_ESTABLISHED = 1;
     private static final byte TCP_LISTEN = 10;
     private static final long NO_COOKIE = -1;
     /**
@@ -67,13 +68,41 @@ public final class TcpConnections {
 
     private TcpConnections() {}
 
-    /** Returns the established connections to any of the local addresses on any of the given ports (proc_net(5), tcp). */
+    /**
+     * Returns the established connections to any of the local addresses on any of the given ports. Uses sock_diag(7),
+     * because the kernel scans its hash table of connections twice for each reading of /proc/net/tcp.
+     */
     public static List<Connection> established(List<Inet4Address> local, Set<Integer> ports) throws IOException {
-        return established(
-                Path.of("/proc/thread-self"),
-                connection -> connection.local().getAddress() instanceof Inet4Address address
-                        && local.contains(address)
-                        && ports.contains(connection.local().getPort()));
+        List<Connection> found = new ArrayList<>();
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            for (ByteBuffer socket : dump(kernel, AF_INET, TCP_ESTABLISHED)) {
+                InetSocketAddress near = endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET);
+                if (local.contains((Inet4Address) near.getAddress()) && ports.contains(near.getPort())) {
+                    found.add(new Connection(
+                            near,
+                            endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, IPV4_BYTES, PORT_OFFSET + Short.BYTES)));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Returns a struct inet_diag_msg, after its struct nlmsghdr, for each TCP socket in one state. */
+    private static List<ByteBuffer> dump(Netlink kernel, byte family, byte state) throws IOException {
+        return kernel.dump(Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
+                .put(family)
+                .put((byte) IPPROTO_TCP)
+                .putShort((short) 0)
+                .putInt(1 << state));
+    }
+
+    private static InetSocketAddress endpoint(ByteBuffer socket, int addressOffset, int addressBytes, int portOffset)
+            throws UnknownHostException {
+        byte[] address = new byte[addressBytes];
+        socket.get(addressOffset, address);
+        return new InetSocketAddress(
+                InetAddress.getByAddress(address),
+                socket.order(ByteOrder.BIG_ENDIAN).getChar(portOffset));
     }
 
     /**
@@ -151,18 +180,11 @@ public final class TcpConnections {
         Set<Integer> found = new TreeSet<>();
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
             for (byte family : new byte[] {AF_INET, AF_INET6}) {
-                ByteBuffer dumpRequest = Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP);
-                dumpRequest
-                        .put(family)
-                        .put((byte) IPPROTO_TCP)
-                        .putShort((short) 0)
-                        .putInt(1 << TCP_LISTEN);
-                for (ByteBuffer socket : kernel.dump(dumpRequest)) {
-                    byte[] address = new byte[family == AF_INET ? IPV4_BYTES : IPV6_BYTES];
-                    socket.get(ADDRESS_OFFSET, address);
-                    if (addressFilter.test(InetAddress.getByAddress(address))) {
-                        found.add(Short.toUnsignedInt(
-                                socket.order(ByteOrder.BIG_ENDIAN).getShort(PORT_OFFSET)));
+                int addressBytes = family == AF_INET ? IPV4_BYTES : IPV6_BYTES;
+                for (ByteBuffer socket : dump(kernel, family, TCP_LISTEN)) {
+                    InetSocketAddress listener = endpoint(socket, ADDRESS_OFFSET, addressBytes, PORT_OFFSET);
+                    if (addressFilter.test(listener.getAddress())) {
+                        found.add(listener.getPort());
                     }
                 }
             }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -117,6 +118,20 @@ class ReplyQueueIT extends ConnectionFixture {
         assertThat(client.getInputStream().read()).isEqualTo(7);
         queue.stop();
         queue.close();
+    }
+
+    @Test
+    void rulesetWatchReportsFlushButNotQuery() throws Exception {
+        onServer(() -> {
+            Nft.apply("add table inet watched\nadd chain inet watched empty\n");
+            try (RulesetWatch watch = RulesetWatch.open()) {
+                assertThat(Nft.hasChain("watched", "empty")).isTrue();
+                assertThat(watch.awaitChange(Duration.ZERO)).isFalse();
+                Nft.apply("flush ruleset\n");
+                assertThat(watch.awaitChange(Duration.ZERO)).isTrue();
+            }
+            return true;
+        });
     }
 
     @Test

@@ -27,6 +27,8 @@ import org.mfsha.linux.BootClock;
 public final class HookService implements AutoCloseable {
     private static final Logger LOG = System.getLogger(HookService.class.getName());
     private static final long POLL_INTERVAL_MILLIS = 500;
+    /** Applies while clients are connected, because listing the connections takes milliseconds. */
+    private static final Duration CLIENT_CHECK_INTERVAL = Duration.ofSeconds(3);
     /** Shorter than the timeout of the command, which leaves time for the switchover itself. */
     private static final Duration VETO_TIMEOUT = Duration.ofSeconds(40);
 
@@ -49,6 +51,9 @@ public final class HookService implements AutoCloseable {
      * Guarded by {@code events}.
      */
     private CompletableFuture<Void> servingEnded = CompletableFuture.completedFuture(null);
+
+    /** In {@code CLOCK_BOOTTIME} nanoseconds. Only the executor's thread uses it. */
+    private long clientsAssumedUntil;
 
     /** Supplies the node state that hook events depend on, and is notified when the start hooks have run. */
     public interface HookContext {
@@ -147,7 +152,7 @@ public final class HookService implements AutoCloseable {
         runSafely(() -> {
             boolean hot = context.hasHotStandby();
             Optional<Boolean> inSync = context.isSynchronous();
-            boolean connected = !mayServe() || context.hasClients();
+            boolean connected = !mayServe() || hadClientsRecently();
             synchronized (events) {
                 events.observe(hot, inSync, BootClock.nanos());
                 events.observeConnections(connected, BootClock.nanos());
@@ -160,6 +165,14 @@ public final class HookService implements AutoCloseable {
                 runner.retry(BootClock.nanos(), this::isCurrent, ended.get());
             }
         });
+    }
+
+    private boolean hadClientsRecently() {
+        long now = BootClock.nanos();
+        if (now >= clientsAssumedUntil && context.hasClients()) {
+            clientsAssumedUntil = now + CLIENT_CHECK_INTERVAL.toNanos();
+        }
+        return now < clientsAssumedUntil;
     }
 
     private boolean mayServe() {
