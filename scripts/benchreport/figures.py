@@ -56,16 +56,13 @@ class Data:
             raise NoData
         return (self.docs / name).read_text()
 
-    def records(self, name):
-        """Returns the JSON objects of another experiment's file: one, or one per line of a .jsonl file."""
-        text, records = self.text(f"benchmarks/{name}"), []
-        for number, part in enumerate(text.splitlines() if name.endswith(".jsonl") else [text]):
-            try:
-                records.append(json.loads(part))
-            except json.JSONDecodeError as error:
-                location = f"{self.docs / 'benchmarks' / name}:{number + error.lineno}"
-                raise BadInput(f"{location}: {error.msg}; restore the file from git") from error
-        return records
+    def summary(self, name):
+        """Returns the JSON object in another experiment's file."""
+        try:
+            return json.loads(self.text(f"benchmarks/{name}"))
+        except json.JSONDecodeError as error:
+            location = f"{self.docs / 'benchmarks' / name}:{error.lineno}"
+            raise BadInput(f"{location}: {error.msg}; restore the file from git") from error
 
 
 class Figures:
@@ -147,25 +144,20 @@ class Figures:
     def idle_memory(self, host):
         return f"{self._idle('resident_kib', host) / 1024:.0f} MiB"
 
-    def _appends(self):
-        return [record for record in self._data.records("appends-synchronous.jsonl") if record.get("kind") == "host-lost"]
-
-    def append_stall(self, statistic="median"):
-        """The median or the worst of the slowest appends after host losses."""
-        stalls = [record["worst_operation_ms"] for record in self._appends()]
-        return f"{seconds({'median': middle, 'worst': max}[statistic](stalls))} s"
-
-    def append_trials(self):
-        return str(len(self._appends()))
+    def append_stall(self):
+        """The median of the slowest appends, over the host losses in which no other operation was slower."""
+        records = self._loss_records("losses-host-loss-synchronous")
+        appends = (each for each in records if each.get("worst_operation", "").startswith("APPEND"))
+        return f"{seconds(middle(each['worst_operation_ms'] for each in appends))} s"
 
     def chaos_stall(self, fault):
         """The median stall for a fault of `make chaos`, with the number of rounds that injected it."""
-        step = self._data.records("chaos.json")[0]["steps"][fault]
+        step = self._data.summary("chaos.json")["steps"][fault]
         return f"{seconds(step['worst_operation_ms']['median'])} s ({step['runs']})"
 
     def count(self, file, *keys):
         """The integer, or the length of the list, at a path of keys in FILE.json."""
-        value = self._data.records(f"{file}.json")[0]
+        value = self._data.summary(f"{file}.json")
         for key in keys:
             value = value[key]
         return f"{len(value) if isinstance(value, list) else value:,d}"

@@ -14,6 +14,16 @@ def table(headers, rows):
     return "".join(f"| {' | '.join(map(str, row))} |\n" for row in [headers, ["---"] * len(headers), *rows])
 
 
+def tables_by_environment(headers, cells, row):
+    """Returns a separate table for each machine and MooseFS version, whose times are not comparable."""
+    groups = {}
+    for cell in cells:
+        groups.setdefault(cell.environment, []).append(row(cell))
+    if not groups:
+        raise NoData
+    return "\n".join(f"On {environment}:\n\n{table(headers, rows)}" for environment, rows in groups.items())
+
+
 def misses_target(cell):
     is_subject = cell.parameters.get("tool") == "mfsha" and cell.parameters["files"] == TARGET_FILES
     return is_subject and median(cell.stalls()) > TARGET_MS
@@ -39,14 +49,9 @@ def stall_row(cell):
 
 
 def stalls(data):
-    """Returns a separate table for each machine and MooseFS version, whose times are not comparable."""
-    groups = {}
-    for cell in sorted(data.of_kind("stall"), key=lambda c: [c.parameters[k] for k in ("fault", "files", "mounts", "chunkservers")]):
-        groups.setdefault(cell.environment, []).append(stall_row(cell))
-    if not groups:
-        raise NoData
-    headers = ["cell", "median stall", "range", "registered", "problems"]
-    return "\n".join(f"On {environment}:\n\n{table(headers, rows)}" for environment, rows in groups.items())
+    order = ("fault", "files", "mounts", "chunkservers")
+    cells = sorted(data.of_kind("stall"), key=lambda cell: [cell.parameters[key] for key in order])
+    return tables_by_environment(["cell", "median stall", "range", "registered", "problems"], cells, stall_row)
 
 
 def protection(data):
@@ -131,13 +136,14 @@ def losses(data):
     return table(["cell", "faults", *counts.values(), "aborted runs"], rows)
 
 
+def provenance_row(cell):
+    commits = ", ".join(commit[:8] for commit in cell.commits) + " (imported)" * cell.imported
+    trials = f"{len(cell.trials)}{f' of {cell.planned}' * (len(cell.trials) < cell.planned)}"
+    return [cell.name, commits, trials, cell.failed]
+
+
 def provenance(data):
-    rows = [
-        [cell.name, ", ".join(commit[:8] for commit in cell.commits) + " (imported)" * cell.imported, cell.environment,
-         f"{len(cell.trials)}{f' of {cell.planned}' * (len(cell.trials) < cell.planned)}", cell.failed]
-        for cell in data.cells.values()
-    ]
-    return table(["cell", "commit", "machine", "trials", "failed"], rows)
+    return tables_by_environment(["cell", "commit", "trials", "failed"], data.cells.values(), provenance_row)
 
 
 def demo_output(data):

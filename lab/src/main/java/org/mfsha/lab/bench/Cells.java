@@ -29,10 +29,7 @@ final class Cells {
 
     private static final List<Cell> OPTIONAL = List.of(
             stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 2, ""),
-            stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 16, 2, "-16-chunkservers"),
             stall(Tool.MFSHA, Case.HOST_LOSS, 10 * MILLION, 4, 50, "-50-mounts"),
-            stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 16, 2, "-16-chunkservers"),
-            stall(Tool.MFSHA, Case.SWITCHOVER, 10 * MILLION, 4, 50, "-50-mounts"),
             losses("host-loss", "--hosts", true, LOSS_TRIALS),
             losses("partition", "--partitions", true, 2),
             losses("host-loss", "--hosts", false, LOSS_TRIALS),

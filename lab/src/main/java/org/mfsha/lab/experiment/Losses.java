@@ -78,10 +78,6 @@ public final class Losses extends Experiment {
     @Option(names = "--partitions", description = "number of times to cut the leader from its peers only (default: 0)")
     private int partitions;
 
-    /** Reproduces docs/benchmarks/appends-synchronous.jsonl. No cell uses it. */
-    @Option(names = "--appends-only", description = "run only the O_APPEND writers: less load and shorter rounds")
-    private boolean appendsOnly;
-
     @Option(
             names = "--per-cluster",
             defaultValue = "20",
@@ -119,7 +115,6 @@ public final class Losses extends Experiment {
         settings.put("processors", Runtime.getRuntime().availableProcessors());
         settings.put("moosefs", MooseFs.selected().version().toString());
         settings.put("synchronous", synchronous);
-        settings.put("load", appendsOnly ? "appends-only" : "standard");
         settings.put("planned", plan.size());
         TakeoverLog log = new TakeoverLog(output().resolve("takeovers.jsonl"), settings);
         long startNanos = System.nanoTime();
@@ -197,17 +192,11 @@ public final class Losses extends Experiment {
     private RoundResult runRound(Lab lab, int number, FaultKind kind, List<Workload> workloads)
             throws IOException, InterruptedException, TimeoutException {
         long roundNanos = System.nanoTime();
-        if (!appendsOnly) {
-            Topology.awaitHotStandby(lab, TIMEOUT); // A failed host rejoins sooner without the full load.
-        }
-        String name = "fault" + number;
-        try (Workload workload =
-                appendsOnly ? Workload.appendsOnly(lab, name) : Workload.standard(lab, name, number, Duration.ZERO)) {
+        Topology.awaitHotStandby(lab, TIMEOUT); // A failed host rejoins sooner without the full load.
+        try (Workload workload = Workload.standard(lab, "fault" + number, number, Duration.ZERO)) {
             workloads.add(workload);
             long loadStartNanos = System.nanoTime();
-            if (!appendsOnly || (kind == FaultKind.HOST_LOST && !synchronous)) {
-                workload.awaitWarmup(loadStartNanos, WARM_UP_OPERATIONS, MIN_WARM_UP_TIME, TIMEOUT);
-            }
+            workload.awaitWarmup(loadStartNanos, WARM_UP_OPERATIONS, MIN_WARM_UP_TIME, TIMEOUT);
             workload.awaitAppends(LINES_PER_WRITER, TIMEOUT);
             if (synchronous) {
                 lab.awaitSynchronous(TIMEOUT);
@@ -222,15 +211,10 @@ public final class Losses extends Experiment {
             fault.inject().apply(topology);
             long effectiveNanos = kind == FaultKind.HOST_LOST ? cutNanos : System.nanoTime();
             AgentStatus after = lab.awaitLeader(topology.epoch(), TIMEOUT);
-            if (appendsOnly) {
-                fault.revert().apply(topology); // There is enough CPU time to rebuild the standby during the recovery.
-            }
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, TIMEOUT);
             workload.awaitAppends(LINES_PER_WRITER, TIMEOUT);
             long end = System.nanoTime();
-            if (!appendsOnly) {
-                fault.revert().apply(topology);
-            }
+            fault.revert().apply(topology);
             VerificationOutcome verification = workload.verifyIgnoringHangs(HUNG_OPERATION_TIMEOUT);
             LoadStats before = workload.metadataStats(loadStartNanos, effectiveNanos)
                     .merge(workload.dataStats(loadStartNanos, effectiveNanos));

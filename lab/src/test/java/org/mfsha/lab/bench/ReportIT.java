@@ -114,7 +114,9 @@ class ReportIT {
     @Test
     void partialCellShowsCommitMachineTrialsAndFailures() throws Exception {
         append(MFSHA, trial(MFSHA, 1, 1000), trial(MFSHA, 1, 9000).replace("\"ok\"", "\"failed\""));
-        assertThat(report()).contains(">1.0 s<", "| 01234567 | 2 x EPYC, 23 GiB, MooseFS 4.59.2 | 1 of 2 | 1 |");
+        assertThat(report())
+                .contains(">1.0 s<", "On 2 x EPYC, 23 GiB, MooseFS 4.59.2:\n\n| cell | commit |")
+                .contains("| 01234567 | 1 of 2 | 1 |");
     }
 
     @Test
@@ -198,6 +200,18 @@ class ReportIT {
                 record("losses", "losses", takeover.formatted("recheck")),
                 record("losses", "losses", takeover.formatted("failure")).replace("first", "second"));
         assertThat(report()).contains("| losses | 2 | 1,200 | 4 | - | - | - | 1 |");
+    }
+
+    @Test
+    void appendStallIgnoresOtherOperations() throws Exception {
+        Files.writeString(readme, "<span data-figure=\"append_stall\"></span>\n");
+        String cell = "losses-host-loss-synchronous";
+        append(cell, record(cell, "losses", """
+                {'records': [{'record': 'takeover', 'worst_operation': 'APPEND a', 'worst_operation_ms': 2000}, \
+                {'record': 'takeover', 'worst_operation': 'MKDIR b', 'worst_operation_ms': 9000}, \
+                {'record': 'recheck'}]}\
+                """));
+        assertThat(report()).contains(">2.0 s<");
     }
 
     @Test
