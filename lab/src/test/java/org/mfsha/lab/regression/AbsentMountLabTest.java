@@ -127,8 +127,8 @@ class AbsentMountLabTest extends RecoveryTests {
         Files.writeString(second.resolve("truncated"), "old");
         try (FileChannel reader = FileChannel.open(file);
                 FileChannel writer = FileChannel.open(second.resolve("truncated"), WRITE)) {
-            // A takeover within 12 s of the write would invalidate the cache anyway.
-            Thread.sleep(Duration.ofSeconds(14));
+            // A takeover within 16 s of the write would invalidate the cache anyway.
+            Thread.sleep(Duration.ofSeconds(18));
             assertThat(firstByte(reader)).isEqualTo('o');
             assertThat(reader.size()).isEqualTo(3);
             dropOutput(

@@ -75,6 +75,8 @@ final class ChunkLockTracker implements Tracker {
     /** The length that the last entry set, or 0. The end of a write logs LENGTH directly before UNLOCK. */
     private long lastLength;
 
+    private long lastLengthInode;
+
     private boolean openFilesComplete = true;
     private volatile boolean tooManyOpenFiles;
 
@@ -124,6 +126,7 @@ final class ChunkLockTracker implements Tracker {
             case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> markShared(lock));
             case "LENGTH" -> {
                 onLengthChanged(entry.number(0), entry.number(1));
+                lastLengthInode = entry.number(0);
                 // Only a truncation sets the modification time here (matoclserv.c, matoclserv_fuse_write_chunk_end).
                 if (entry.arguments().size() > 2 && entry.number(2) != 0) {
                     recordRecent(
@@ -194,7 +197,8 @@ final class ChunkLockTracker implements Tracker {
 
     private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
         if (lock != null && lock.inode() != 0) {
-            recordRecent(recentWrite(lock), new WriteEnd(seconds, lastLength, possibleSleep(lock)));
+            long length = lastLengthInode == lock.inode() ? lastLength : 0;
+            recordRecent(recentWrite(lock), new WriteEnd(seconds, length, possibleSleep(lock, length)));
         }
     }
 
@@ -202,9 +206,9 @@ final class ChunkLockTracker implements Tracker {
      * A failed append does not extend its file, and the client sleeps one step longer than before this attempt. An
      * overwrite looks the same.
      */
-    private Duration possibleSleep(ChunkLock lock) {
+    private Duration possibleSleep(ChunkLock lock, long length) {
         WriteEnd previous = ends.get(recentWrite(lock));
-        if (lastLength != 0 || previous == null || previous.length != 0 || lock.cause() == ChunkLock.Cause.TRUNCATE) {
+        if (length != 0 || previous == null || previous.length != 0 || lock.cause() == ChunkLock.Cause.TRUNCATE) {
             return Duration.ZERO;
         }
         long pauseSeconds = lock.lockedUntilSeconds() - LOCK_SECONDS - previous.seconds;

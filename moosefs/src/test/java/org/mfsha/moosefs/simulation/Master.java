@@ -373,7 +373,7 @@ final class Master {
         }
         if (hasIndex
                 && !request.connection.isProxied()
-                && request.connection.mount.wasCutOff()
+                && request.connection.mount.mayResendAfterRecovery(this)
                 && (lockedByOther || metadata.chunkAt(inode, index) != id)) {
             simulation.ledger.exempt(inode, "an absent mount resent an end after the recovery");
         }

@@ -144,6 +144,11 @@ final class Mount {
         return cutOffUntil > 0;
     }
 
+    /** Returns whether it has just returned from an absence, without having passed through this master's proxy. */
+    boolean mayResendAfterRecovery(Master master) {
+        return wasCutOff() && handedOverAt < master.startedAt && events.now() - registeredAt < 11 * SECOND;
+    }
+
     private boolean isCutOff() {
         return events.now() < cutOffUntil;
     }

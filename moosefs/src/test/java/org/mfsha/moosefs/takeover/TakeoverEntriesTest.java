@@ -178,6 +178,21 @@ class TakeoverEntriesTest {
     }
 
     @Test
+    void doesNotAttributeTheLengthOfAnotherFileToAWrite() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "980|ACQUIRE(1,5)",
+                "990|WRITE(5,0,1,1):71",
+                "991|LENGTH(6,9000,1)",
+                "991|UNLOCK(71)",
+                "995|WRITE(5,0,0,1):71");
+
+        assertThat(planWithProxy(planner).inherited().writes())
+                .extracting(OpenWrite::previousLength)
+                .containsExactly(0L);
+    }
+
+    @Test
     void listsChunksWithRecentOrUnfinishedWrites() throws Exception {
         TakeoverEntries planner = plannerAfter(
                 Map.of(),
