@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import org.mfsha.moosefs.files.ChangelogOperation;
 
 /**
  * Creates the metadata of an empty file system. It runs {@code mfsmaster restore} on the eight-byte file that the
@@ -20,10 +21,9 @@ final class InitialMetadata {
     /** Writes a complete {@code metadata.mfs} to an empty directory. */
     static void create(Path directory, OfflineRestore restore) throws IOException, InterruptedException {
         Instant now = Instant.now();
+        String operation = ChangelogOperation.SETMETAID.format(Long.toUnsignedString(newMetadataId(now)));
         Files.writeString(directory.resolve("metadata.mfs"), NEW_INSTALLATION);
-        Files.writeString(
-                directory.resolve("changelog.0.mfs"),
-                "1: " + now.getEpochSecond() + "|SETMETAID(" + Long.toUnsignedString(newMetadataId(now)) + ")\n");
+        Files.writeString(directory.resolve("changelog.0.mfs"), "1: " + now.getEpochSecond() + "|" + operation + "\n");
         restore.run(directory, TIMEOUT, () -> true);
     }
 

@@ -6,18 +6,23 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Random;
 import java.util.concurrent.Executors;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.runtime.DaemonProcess;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation;
 
 /** Enforces the package dependency rules that the {@code package-info} files describe, and other structural rules. */
 final class ArchitectureTest {
@@ -208,6 +213,32 @@ final class ArchitectureTest {
                 .orShould()
                 .callMethod(Runtime.class, "halt", int.class)
                 .check(ALL);
+    }
+
+    /**
+     * A switch on the operation, or a comparison of its name, would ignore a newly declared operation. Decisions use
+     * the declared effects. The exceptions only produce text, or handle unrecognized operations.
+     */
+    @Test
+    void onlyListedClassesSwitchOnChangelogOperationsOrReadTheirNames() {
+        assertThat(accesses(access -> isTo(access, ChangelogOperation.class, "ordinal|name")
+                                || isTo(access, ChangelogEntry.class, "operationName"))
+                        .map(access -> access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", "")))
+                .containsOnly(
+                        "ChangelogOperation",
+                        "LostChangeDescriber",
+                        "ParsedEntry",
+                        "PathResolver",
+                        "SessionTracker",
+                        "TolerantReader");
+    }
+
+    private static Stream<JavaAccess<?>> accesses(Predicate<JavaAccess<?>> filter) {
+        return ALL.stream().flatMap(type -> type.getAccessesFromSelf().stream()).filter(filter);
+    }
+
+    private static boolean isTo(JavaAccess<?> access, Class<?> owner, String memberRegex) {
+        return access.getTargetOwner().isEquivalentTo(owner) && access.getName().matches(memberRegex);
     }
 
     /** Sleeping is allowed only where there is no event to wait for. Each exception is listed with its reason. */

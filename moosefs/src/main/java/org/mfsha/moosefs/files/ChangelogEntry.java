@@ -4,15 +4,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An unparsed changelog entry, stored in a file as {@code VERSION: TEXT} (changelog.c, changelog_mr). This form is
- * sufficient to store, forward and replay the entry. Use {@link ParsedEntry} to interpret it.
- *
- * @param version the metadata version to which the entry applies; at least 1
- * @param text everything after {@code ": "}, without the line terminator
+ * sufficient to store, forward and replay the entry. Use {@link ParsedEntry} to interpret it. Immutable.
  */
-public record ChangelogEntry(long version, String text) {
+public final class ChangelogEntry {
     /** The maximum length of an entry that mfsmaster can produce (changelog.c, MAXLOGLINESIZE). */
     public static final int MAX_TEXT_CHARS = 200_000;
 
@@ -20,9 +18,9 @@ public record ChangelogEntry(long version, String text) {
      * The prefix that turns an entry into a no-op: mfsmaster ignores everything after the parenthesis (restore.c,
      * do_idle, 3.0.117 to 4.59.2).
      */
-    private static final String MASK = "IDLE()#";
+    private static final String MASK = ChangelogOperation.IDLE.format() + "#";
 
-    private static final String SNAPSHOT = "SNAPSHOT(";
+    private static final String SNAPSHOT_PREFIX = ChangelogOperation.SNAPSHOT + "(";
 
     /** The caller's groups in a SNAPSHOT entry. A name cannot match, because its commas and parentheses are escaped. */
     private static final Pattern GROUPS = Pattern.compile("(?<=,\\[)[0-9,]+(?=],[0-9]+\\))");
@@ -30,8 +28,16 @@ public record ChangelogEntry(long version, String text) {
     private static final long MAX_SECONDS = 0xffff_ffffL;
     private static final int MAX_SECONDS_DIGITS = 10;
 
-    /** Validates the version, and that the text fits on one changelog line. */
-    public ChangelogEntry {
+    private final long version;
+    private final String text;
+    private final Optional<ChangelogOperation> operation;
+
+    /**
+     * @param version the metadata version to which the entry applies; at least 1
+     * @param text everything after {@code ": "}, without the line terminator
+     * @throws IllegalArgumentException if the version is invalid, or the text does not fit on one changelog line
+     */
+    public ChangelogEntry(long version, String text) {
         if (version < 1) {
             throw new IllegalArgumentException("invalid metadata version: " + version);
         }
@@ -43,6 +49,24 @@ public record ChangelogEntry(long version, String text) {
             throw new IllegalArgumentException(
                     "changelog entry " + version + " contains a line break or a NUL character");
         }
+        this.version = version;
+        this.text = text;
+        int start = text.indexOf('|') + 1;
+        int end = nameEnd(text, start);
+        this.operation = start > 0 && end > start ? ChangelogOperation.named(text, start, end) : Optional.empty();
+    }
+
+    public long version() {
+        return version;
+    }
+
+    public String text() {
+        return text;
+    }
+
+    /** Returns the operation, or empty if mfsha does not recognize it. */
+    public Optional<ChangelogOperation> operation() {
+        return operation;
     }
 
     /**
@@ -85,7 +109,7 @@ public record ChangelogEntry(long version, String text) {
     }
 
     private static String replaceInGroups(String text, String regex, String replacement) {
-        return text.startsWith(SNAPSHOT, text.indexOf('|') + 1)
+        return text.startsWith(SNAPSHOT_PREFIX, text.indexOf('|') + 1)
                 ? GROUPS.matcher(text).replaceFirst(groups -> groups.group().replaceAll(regex, replacement))
                 : text;
     }
@@ -153,8 +177,8 @@ public record ChangelogEntry(long version, String text) {
         return seconds <= MAX_SECONDS ? OptionalLong.of(seconds) : OptionalLong.empty();
     }
 
-    /** Returns the operation name, such as CREATE, or empty if the text has no name followed by a parenthesis. */
-    public Optional<String> operation() {
+    /** Returns the name even of an unrecognized operation; empty if the text has no name before a parenthesis. */
+    public Optional<String> operationName() {
         int start = text.indexOf('|') + 1;
         int end = nameEnd(text, start);
         return start > 0 && end > start ? Optional.of(text.substring(start, end)) : Optional.empty();
@@ -207,6 +231,21 @@ public record ChangelogEntry(long version, String text) {
 
     /** Returns the no-op entry that mfsmaster effectively replays if this entry is masked. */
     public ChangelogEntry asNoOp() {
-        return new ChangelogEntry(version, text.substring(0, text.indexOf('|') + 1) + "IDLE()");
+        return new ChangelogEntry(version, text.substring(0, text.indexOf('|') + 1) + ChangelogOperation.IDLE.format());
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ChangelogEntry entry && version == entry.version && text.equals(entry.text);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(version) + text.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return version + ": " + text;
     }
 }

@@ -12,13 +12,17 @@ import java.util.Optional;
  *
  * @param version the metadata version to which the entry applies
  * @param timestampSeconds the time at which the master logged the entry, in seconds since 1970 (32 bits)
- * @param operation the operation name, such as {@code CREATE}
+ * @param operation the operation, which declares the effects of the entry
  * @param arguments the arguments with their escapes intact (in names, commas and parentheses are escaped, brackets are
  *     not). Text in parentheses, and SNAPSHOT's group list in square brackets, is part of a single argument
  * @param result the text after the colon, such as the new inode number
  */
 public record ParsedEntry(
-        long version, long timestampSeconds, String operation, List<String> arguments, Optional<String> result) {
+        long version,
+        long timestampSeconds,
+        ChangelogOperation operation,
+        List<String> arguments,
+        Optional<String> result) {
     /** Copies the arguments. */
     public ParsedEntry {
         arguments = List.copyOf(arguments);
@@ -27,17 +31,31 @@ public record ParsedEntry(
     /**
      * Parses an entry strictly.
      *
-     * @throws MetadataException if the entry is malformed
+     * @throws MetadataException if the entry is malformed, or its operation is not recognized
      */
     public static ParsedEntry parse(ChangelogEntry entry) throws MetadataException {
-        String text = entry.text();
         long seconds = entry.seconds().orElseThrow(() -> parseError(entry, "has no valid timestamp"));
-        String operation = entry.operation()
-                .orElseThrow(() -> parseError(entry, "has no operation name followed by an argument list"));
+        ChangelogOperation operation = entry.operation()
+                .orElseThrow(() -> parseError(entry, "has no recognized operation followed by an argument list"));
         List<String> arguments = new ArrayList<>();
-        int close = arguments(entry, operation, text.indexOf('(') + 1, arguments);
-        return new ParsedEntry(
-                entry.version(), seconds, operation, arguments, parseResult(entry, text.substring(close + 1)));
+        Optional<String> result = parseFields(entry, arguments);
+        return new ParsedEntry(entry.version(), seconds, operation, arguments, result);
+    }
+
+    /** Returns whether an entry has the usual syntax, even if its operation is not recognized. */
+    public static boolean isWellFormed(ChangelogEntry entry) {
+        try {
+            parseFields(entry, new ArrayList<>());
+            return entry.seconds().isPresent() && entry.operationName().isPresent();
+        } catch (MetadataException _) {
+            return false;
+        }
+    }
+
+    /** Adds the arguments to the list, and returns the result. */
+    private static Optional<String> parseFields(ChangelogEntry entry, List<String> arguments) throws MetadataException {
+        int close = arguments(entry, entry.text().indexOf('(') + 1, arguments);
+        return parseResult(entry, entry.text().substring(close + 1));
     }
 
     /** Returns the argument at an index as an unsigned number. */
@@ -72,14 +90,14 @@ public record ParsedEntry(
      * Adds the arguments to the list and returns the index of the closing parenthesis. Uses a plain loop for speed,
      * because it runs for every entry.
      */
-    private static int arguments(ChangelogEntry entry, String operation, int from, List<String> arguments)
-            throws MetadataException {
+    private static int arguments(ChangelogEntry entry, int from, List<String> arguments) throws MetadataException {
+        boolean hasGroups = entry.operation().orElse(null) == ChangelogOperation.SNAPSHOT;
         String text = entry.text();
         int start = from;
         int depth = 0;
         for (int at = from; at < text.length(); at++) {
             char c = text.charAt(at);
-            if (c == '[' && at == start && operation.equals("SNAPSHOT") && arguments.size() >= 3) {
+            if (c == '[' && at == start && hasGroups && arguments.size() >= 3) {
                 at = Math.max(at, text.indexOf(']', at));
             } else if (c == '(') {
                 depth++;

@@ -1,5 +1,8 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.CHUNKADD;
+import static org.mfsha.moosefs.files.ChangelogOperation.NEXTCHUNKID;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,11 +72,11 @@ final class ChunkIdTracker implements Tracker {
 
     /** Returns the lower bound for the next id that an entry implies, which is 0 if it creates no chunk. */
     static long nextIdAfter(ParsedEntry entry) throws MetadataException {
-        return switch (entry.operation()) {
-            case "WRITE", "TRUNC" -> entry.numericResult() + 1;
-            case "CHUNKADD" -> entry.number(0) + 1;
-            case "NEXTCHUNKID" -> entry.number(0);
-            default -> 0;
+        return switch (entry.operation().onChunks()) {
+            case WRITE, TRUNCATE -> entry.numericResult() + 1;
+            case ADD -> entry.number(0) + 1;
+            case SKIP_IDS -> entry.number(0);
+            case NONE, UNLOCK, ROLL_BACK, DELETE, SHARE, DETACH, SET_LENGTH, REPAIR -> 0;
         };
     }
 
@@ -118,9 +121,9 @@ final class ChunkIdTracker implements Tracker {
         nextId.ifPresent(minId -> {
             long next = Math.max(minId, guessedNextId);
             for (long id = next; id < next + RESERVED_IDS; id++) {
-                entries.add(seconds + "|CHUNKADD(" + id + ",1," + (seconds + RETENTION_SECONDS) + ")");
+                entries.add(seconds + "|" + CHUNKADD.format(id, 1, seconds + RETENTION_SECONDS));
             }
-            entries.add(seconds + "|NEXTCHUNKID(" + afterGap(next + RESERVED_IDS, seconds) + ")");
+            entries.add(seconds + "|" + NEXTCHUNKID.format(afterGap(next + RESERVED_IDS, seconds)));
         });
         return entries;
     }

@@ -13,6 +13,7 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
@@ -114,17 +115,17 @@ final class ChunkLockTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
-        switch (entry.operation()) {
-            case "WRITE" -> lock(entry, ChunkLock.Cause.WRITE);
-            case "TRUNC" -> lock(entry, ChunkLock.Cause.TRUNCATE);
-            case "UNLOCK" -> {
+        switch (entry.operation().onChunks()) {
+            case WRITE -> lock(entry, ChunkLock.Cause.WRITE);
+            case TRUNCATE -> lock(entry, ChunkLock.Cause.TRUNCATE);
+            case UNLOCK -> {
                 recordWriteEnd(locks.remove(entry.number(0)), entry.timestampSeconds());
                 recordUnlock(entry.number(0), entry.timestampSeconds());
             }
-            case "CHUNKDEL" -> remove(entry.number(0));
-            case "ROLLBACK" -> remove(entry.number(3));
-            case "SNAPSHOT", "APPEND" -> locks.replaceAll((_, lock) -> markShared(lock));
-            case "LENGTH" -> {
+            case DELETE -> remove(entry.number(0));
+            case ROLL_BACK -> remove(entry.number(3));
+            case SHARE -> locks.replaceAll((_, lock) -> markShared(lock));
+            case SET_LENGTH -> {
                 onLengthChanged(entry.number(0), entry.number(1));
                 lastLengthInode = entry.number(0);
                 // Only a truncation sets the modification time here (matoclserv.c, matoclserv_fuse_write_chunk_end).
@@ -134,15 +135,16 @@ final class ChunkLockTracker implements Tracker {
                             new WriteEnd(entry.timestampSeconds(), 0, Duration.ZERO));
                 }
             }
-            case "REPAIR" -> onLengthChanged(entry.number(0), 0);
-            case "ACQUIRE", "AQUIRE" -> open(entry.number(0), entry.number(1));
-            case "RELEASE" -> openInodes.close(entry.number(0), entry.number(1));
-            case "SESDEL" -> openInodes.removeSession(entry.number(0));
-            default -> {
-                // Does not affect locks or open files.
-            }
+            case REPAIR -> onLengthChanged(entry.number(0), 0);
+            case NONE, ADD, SKIP_IDS, DETACH -> {}
         }
-        lastLength = entry.operation().equals("LENGTH") ? entry.number(1) : 0;
+        switch (entry.operation().onOpenFiles()) {
+            case OPEN -> open(entry.number(0), entry.number(1));
+            case CLOSE -> openInodes.close(entry.number(0), entry.number(1));
+            case CLOSE_ALL -> openInodes.removeSession(entry.number(0));
+            case NONE, FLOCK, POSIX_LOCK -> {}
+        }
+        lastLength = entry.operation().onChunks() == OnChunks.SET_LENGTH ? entry.number(1) : 0;
         removeExpired(entry.timestampSeconds());
     }
 

@@ -6,6 +6,7 @@ import java.util.OptionalLong;
 import java.util.SequencedSet;
 import java.util.function.LongPredicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnFiles;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -40,18 +41,20 @@ final class EmptyChunkTracker implements Tracker {
         if (lengthsValidAfterSeconds.isEmpty()) {
             lengthsValidAfterSeconds = OptionalLong.of(entry.timestampSeconds() + ChunkLockTracker.LOCK_SECONDS);
         }
-        switch (entry.operation()) {
-            case "CREATE" -> remember(entry.numericResult(), 0);
-            case "LENGTH" -> {
+        if (entry.operation().onFiles() == OnFiles.CREATE) {
+            remember(entry.numericResult(), 0);
+        }
+        switch (entry.operation().onChunks()) {
+            case SET_LENGTH -> {
                 if (entry.timestampSeconds() > lengthsValidAfterSeconds.getAsLong()) {
                     remember(entry.number(0), entry.number(1));
                 }
             }
-            case "WRITE" -> written(entry.number(0), entry.number(1), entry.numericResult());
-            case "UNLOCK" -> empty.remove(entry.number(0));
-            case "NEXTCHUNKID" -> empty.clear(); // A takeover has lost entries, which may have ended a write.
-            case "SNAPSHOT", "APPEND", "SETFILECHUNK" -> forgetLengths();
-            default -> {
+            case WRITE -> written(entry.number(0), entry.number(1), entry.numericResult());
+            case UNLOCK -> empty.remove(entry.number(0));
+            case SKIP_IDS -> empty.clear(); // A takeover has lost entries, which may have ended a write.
+            case SHARE, DETACH -> forgetLengths();
+            case NONE, TRUNCATE, ROLL_BACK, ADD, DELETE, REPAIR -> {
                 // Neither shares a chunk nor ends a write.
             }
         }

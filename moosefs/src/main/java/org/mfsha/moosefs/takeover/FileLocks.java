@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.moosefs.files.ChangelogOperation;
 
 /**
  * Tracks the file locks of one kind in a replaying mfsmaster, and those that the leader has granted where the two differ.
@@ -274,10 +275,12 @@ final class FileLocks {
     }
 
     private String format(long inode, Lock lock, char command) {
-        String range = kind == Kind.FLOCK
-                ? ""
-                : "," + Long.toUnsignedString(lock.start) + "," + Long.toUnsignedString(lock.end) + "," + lock.pid;
-        return kind + "(" + inode + "," + lock.owner.session + "," + Long.toUnsignedString(lock.owner.id) + ","
-                + command + range + ")";
+        String owner = Long.toUnsignedString(lock.owner.id);
+        if (kind == Kind.FLOCK) {
+            return ChangelogOperation.FLOCK.format(inode, lock.owner.session, owner, command);
+        }
+        String start = Long.toUnsignedString(lock.start);
+        String end = Long.toUnsignedString(lock.end);
+        return ChangelogOperation.POSIXLOCK.format(inode, lock.owner.session, owner, command, start, end, lock.pid);
     }
 }

@@ -116,12 +116,12 @@ final class FreeInodeTracker implements Tracker, AutoCloseable {
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
         if (uncertainUpTo != NEVER) {
-            switch (entry.operation()) {
-                case "CREATE", "SYMLINK" -> onCreate(entry.numericResult());
-                case "SNAPSHOT" -> onSnapshot(entry.numericResults());
-                case "UNDEL", "TRASH_RECOVER" -> onUnlistedAllocations(); // May create directories on the file's path.
-                case "FREEINODES" -> onFreeInodes(entry);
-                default -> {
+            switch (entry.operation().onFiles()) {
+                case CREATE, SYMLINK -> onCreate(entry.numericResult());
+                case SNAPSHOT -> onSnapshot(entry.numericResults());
+                case RESTORE -> onUnlistedAllocations(); // May create directories on the file's path.
+                case FREE_INODES -> onFreeInodes(entry);
+                case NONE, LINK, UNLINK, MOVE, APPEND -> {
                     // Neither allocates nor frees an inode.
                 }
             }

@@ -1,5 +1,9 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.CREATE;
+import static org.mfsha.moosefs.files.ChangelogOperation.SNAPSHOT;
+import static org.mfsha.moosefs.files.ChangelogOperation.UNLINK;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -20,13 +24,13 @@ final class InodeReservation {
     private static final int MAX_BRANCHES = 256;
 
     /** SNAPSHOT_MODE_CPLIKE_ATTR (MFSCommunication.h), which does not copy the protection, as root. */
-    private static final String COPY = ",2,0,0,[0],0):";
+    private static final String COPY = "2,0,0,[0],0";
 
     /** SNAPSHOT_MODE_DELETE and SNAPSHOT_MODE_FORCE_REMOVAL, as root. */
-    private static final String REMOVAL = ",132,0,0,[0],0):";
+    private static final String REMOVAL = "132,0,0,[0],0";
 
-    private static final String DIRECTORY = ",2,448,0,0,0,0):";
-    private static final String PIPE = ",4,384,0,0,0,0):";
+    private static final String DIRECTORY = "2,448,0,0,0,0";
+    private static final String PIPE = "4,384,0,0,0,0";
 
     private final InodeBitmap.Cursor free;
     private final List<String> operations = new ArrayList<>();
@@ -74,7 +78,7 @@ final class InodeReservation {
 
     private long create(long parent, String name, String attributes) {
         long inode = free.take(1);
-        operations.add("CREATE(" + parent + "," + name + attributes + inode);
+        operations.add(CREATE.format(parent, name, attributes) + ":" + inode);
         return inode;
     }
 
@@ -84,17 +88,17 @@ final class InodeReservation {
     }
 
     private static String unlink(long parent, String name, long inode) {
-        return "UNLINK(" + parent + "," + name + "):" + inode;
+        return UNLINK.format(parent, name) + ":" + inode;
     }
 
     /** Returns the XOR of the new inode numbers. */
     private long copy(long source, long parent, String name, long inodes) {
         long checksum = free.take(inodes);
-        operations.add("SNAPSHOT(" + source + "," + parent + "," + name + COPY + checksum + ",0,0,0,0," + inodes);
+        operations.add(SNAPSHOT.format(source, parent, name, COPY) + ":" + checksum + ",0,0,0,0," + inodes);
         return checksum;
     }
 
     private void remove(long parent, String name, long checksum, long inodes) {
-        operations.add("SNAPSHOT(0," + parent + "," + name + REMOVAL + checksum + "," + inodes + ",0,0,0,0");
+        operations.add(SNAPSHOT.format(0, parent, name, REMOVAL) + ":" + checksum + "," + inodes + ",0,0,0,0");
     }
 }

@@ -46,20 +46,21 @@ public final class IssuedIds {
         try {
             ParsedEntry entry = ParsedEntry.parse(line);
             nextChunk = Math.max(nextChunk, ChunkIdTracker.nextIdAfter(entry));
-            switch (entry.operation()) {
-                case "CREATE", "SYMLINK" -> highestInode = Math.max(highestInode, entry.numericResult());
-                case "SNAPSHOT" -> {
+            switch (entry.operation().onFiles()) {
+                case CREATE, SYMLINK -> highestInode = Math.max(highestInode, entry.numericResult());
+                case SNAPSHOT -> {
                     List<Long> counts = entry.numericResults();
                     if (counts.size() > FreeInodeTracker.NEW_COUNT_INDEX) {
                         highestInode += counts.get(FreeInodeTracker.NEW_COUNT_INDEX)
                                 + counts.get(FreeInodeTracker.EXISTING_COUNT_INDEX);
                     }
                 }
-                case "UNDEL", "TRASH_RECOVER" -> highestInode++; // The spare numbers cover further directories.
-                case "SESADD", "SESSION" -> nextSession = Math.max(nextSession, entry.numericResult() + 1);
-                default -> {
-                    // Issues neither an inode number nor a session id.
-                }
+                case RESTORE -> highestInode++; // The spare numbers cover further directories.
+                case NONE, LINK, UNLINK, MOVE, APPEND, FREE_INODES -> {}
+            }
+            switch (entry.operation().onSessions()) {
+                case ADD, SKIP_ID -> nextSession = Math.max(nextSession, entry.numericResult() + 1);
+                case NONE, CHANGE, CONNECT, DISCONNECT, DELETE -> {}
             }
         } catch (MetadataException _) {
             highestInode++; // An entry of a later MooseFS, which may be a creation.

@@ -30,20 +30,22 @@ public final class LostChangeDescriber {
             LostChange change = new LostChange(
                     entry.version(),
                     parsed.timestampSeconds(),
-                    parsed.operation(),
+                    parsed.operation().name(),
                     path(parsed),
                     target(parsed),
                     forDisplay(description(parsed)));
             paths.apply(parsed);
             return change;
         } catch (MetadataException | IndexOutOfBoundsException _) {
+            String text = entry.text();
+            boolean isUnrecognized = entry.operation().isEmpty() && ParsedEntry.isWellFormed(entry);
             return new LostChange(
                     entry.version(),
                     entry.seconds().orElse(0),
-                    entry.operation().orElse(""),
+                    entry.operationName().orElse(""),
                     Optional.empty(),
                     Optional.empty(),
-                    forDisplay(entry.text()));
+                    forDisplay(isUnrecognized ? "executed " + text.substring(text.indexOf('|') + 1) : text));
         }
     }
 
@@ -56,19 +58,19 @@ public final class LostChangeDescriber {
 
     private Optional<String> path(ParsedEntry entry) throws MetadataException {
         return switch (entry.operation()) {
-            case "CREATE", "SYMLINK", "UNLINK", "MOVE" -> absolutePath(entryPath(entry, 0));
-            case "LINK", "LENGTH", "WRITE", "TRUNC", "ATTR", "ACCESS", "AMTIME", "SETXATTR", "SETACL" ->
+            case CREATE, SYMLINK, UNLINK, MOVE -> absolutePath(entryPath(entry, 0));
+            case LINK, LENGTH, WRITE, TRUNC, ATTR, ACCESS, AMTIME, SETXATTR, SETACL ->
                 absolutePath(paths.resolve(entry.number(0)));
-            case "FLOCK", "POSIXLOCK" -> absolutePath(paths.resolve(entry.number(0)));
-            case "SNAPSHOT", "APPEND" -> absolutePath(paths.resolve(entry.number(0)));
+            case FLOCK, POSIXLOCK -> absolutePath(paths.resolve(entry.number(0)));
+            case SNAPSHOT, APPEND -> absolutePath(paths.resolve(entry.number(0)));
             default -> Optional.empty();
         };
     }
 
     private Optional<String> target(ParsedEntry entry) throws MetadataException {
         return switch (entry.operation()) {
-            case "MOVE" -> absolutePath(entryPath(entry, 2));
-            case "LINK", "SNAPSHOT" -> absolutePath(entryPath(entry, 1));
+            case MOVE -> absolutePath(entryPath(entry, 2));
+            case LINK, SNAPSHOT -> absolutePath(entryPath(entry, 1));
             default -> Optional.empty();
         };
     }
@@ -87,48 +89,48 @@ public final class LostChangeDescriber {
         List<String> args = entry.arguments();
         String result = entry.result().orElse("?");
         return switch (entry.operation()) {
-            case "CREATE" ->
+            case CREATE ->
                 "created " + formatType(args.get(2)) + " " + formatPath(entryPath(entry, 0)) + " as inode " + result;
-            case "SYMLINK" ->
+            case SYMLINK ->
                 "created symbolic link " + formatPath(entryPath(entry, 0)) + " to "
                         + quoted(EscapedName.forDisplay(args.get(2))) + " as inode " + result;
-            case "UNLINK" -> "removed " + formatPath(entryPath(entry, 0)) + ", inode " + result;
-            case "MOVE" ->
+            case UNLINK -> "removed " + formatPath(entryPath(entry, 0)) + ", inode " + result;
+            case MOVE ->
                 PathResolver.isExchange(entry)
                         ? "exchanged " + formatPath(entryPath(entry, 0)) + " and " + formatPath(entryPath(entry, 2))
                         : "moved " + formatPath(entryPath(entry, 0)) + " to " + formatPath(entryPath(entry, 2))
                                 + ", inode " + result;
-            case "LINK" -> "linked " + formatInode(entry, 0) + " as " + formatPath(entryPath(entry, 1));
-            case "LENGTH" -> "set the length of " + formatInode(entry, 0) + " to " + args.get(1) + " bytes";
-            case "WRITE" ->
+            case LINK -> "linked " + formatInode(entry, 0) + " as " + formatPath(entryPath(entry, 1));
+            case LENGTH -> "set the length of " + formatInode(entry, 0) + " to " + args.get(1) + " bytes";
+            case WRITE ->
                 "started writing to " + formatInode(entry, 0) + ", chunk index " + args.get(1) + ", chunk " + result;
-            case "TRUNC" ->
+            case TRUNC ->
                 "started truncating " + formatInode(entry, 0) + " at chunk index " + args.get(1) + ", chunk " + result;
-            case "UNLOCK" -> "unlocked chunk " + args.get(0);
-            case "ATTR" -> "changed attributes of " + formatInode(entry, 0);
-            case "ACCESS" -> "updated the access time of " + formatInode(entry, 0);
-            case "SETXATTR" ->
+            case UNLOCK -> "unlocked chunk " + args.get(0);
+            case ATTR -> "changed attributes of " + formatInode(entry, 0);
+            case ACCESS -> "updated the access time of " + formatInode(entry, 0);
+            case SETXATTR ->
                 "set extended attribute " + quoted(EscapedName.forDisplay(args.get(1))) + " of "
                         + formatInode(entry, 0);
-            case "SETACL" -> "set the ACL of " + formatInode(entry, 0);
-            case "FLOCK", "POSIXLOCK" -> formatLock(args.get(3)) + formatInode(entry, 0) + ", session " + args.get(1);
-            case "SNAPSHOT" ->
+            case SETACL -> "set the ACL of " + formatInode(entry, 0);
+            case FLOCK, POSIXLOCK -> formatLock(args.get(3)) + formatInode(entry, 0) + ", session " + args.get(1);
+            case SNAPSHOT ->
                 "created a snapshot of " + formatInode(entry, 0) + " as " + formatPath(entryPath(entry, 1));
-            case "APPEND" -> "appended " + formatInode(entry, 1) + " to " + formatInode(entry, 0);
-            case "UNDEL", "TRASH_RECOVER" -> "restored inode " + args.get(0) + " from the trash";
-            case "PURGE", "TRASH_REMOVE" -> "purged inode " + args.get(0) + " from the trash";
-            case "SETPATH" ->
+            case APPEND -> "appended " + formatInode(entry, 1) + " to " + formatInode(entry, 0);
+            case UNDEL, TRASH_RECOVER -> "restored inode " + args.get(0) + " from the trash";
+            case PURGE, TRASH_REMOVE -> "purged inode " + args.get(0) + " from the trash";
+            case SETPATH ->
                 "set the trash path of inode " + args.get(0) + " to " + quoted(EscapedName.forDisplay(args.get(1)));
-            case "SESADD" -> "created session " + result;
-            case "SESDEL" -> "removed session " + args.get(0);
-            case "ACQUIRE", "AQUIRE" -> "session " + args.get(0) + " opened " + formatInode(entry, 1);
-            case "RELEASE" -> "session " + args.get(0) + " closed " + formatInode(entry, 1);
-            case "AMTIME" -> "set the times of " + formatInode(entry, 0);
-            case "SETEATTR" -> "set extra attributes of " + formatInode(entry, 0);
-            case "SETSCLASS" -> "set the storage class of " + formatInode(entry, 0);
-            case "SETTRASHTIME" -> "set the trash time of " + formatInode(entry, 0);
+            case SESADD -> "created session " + result;
+            case SESDEL -> "removed session " + args.get(0);
+            case ACQUIRE, AQUIRE -> "session " + args.get(0) + " opened " + formatInode(entry, 1);
+            case RELEASE -> "session " + args.get(0) + " closed " + formatInode(entry, 1);
+            case AMTIME -> "set the times of " + formatInode(entry, 0);
+            case SETEATTR -> "set extra attributes of " + formatInode(entry, 0);
+            case SETSCLASS -> "set the storage class of " + formatInode(entry, 0);
+            case SETTRASHTIME -> "set the trash time of " + formatInode(entry, 0);
             default ->
-                "executed " + entry.operation() + "(" + String.join(",", args) + ")"
+                "executed " + entry.operation().format(args.toArray())
                         + entry.result().map(value -> ":" + value).orElse("");
         };
     }

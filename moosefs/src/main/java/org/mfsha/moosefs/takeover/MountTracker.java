@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.SESSION;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,17 +52,15 @@ final class MountTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
-        switch (entry.operation()) {
-            case "SESADD" -> {
+        switch (entry.operation().onSessions()) {
+            case ADD -> {
                 nextId = entry.numericResult() + 1;
                 put(entry.numericResult(), entry);
             }
-            case "SESSION", "CUSTOMER" -> nextId = entry.numericResult() + 1;
-            case "SESCHANGED" -> put(entry.number(0), entry);
-            case "SESDEL" -> mounts.remove(entry.number(0));
-            default -> {
-                // Does not affect sessions.
-            }
+            case SKIP_ID -> nextId = entry.numericResult() + 1;
+            case CHANGE -> put(entry.number(0), entry);
+            case DELETE -> mounts.remove(entry.number(0));
+            case NONE, CONNECT, DISCONNECT -> {}
         }
     }
 
@@ -86,7 +86,7 @@ final class MountTracker implements Tracker {
 
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
-        if (entry.operation().orElse("SES").startsWith("SES")) {
+        if (SessionTracker.mayAffectSessions(entry)) {
             invalidate();
         }
     }
@@ -111,7 +111,7 @@ final class MountTracker implements Tracker {
             return List.of();
         }
         return LongStream.range(nextId, nextId + RESERVED_IDS)
-                .mapToObj(id -> seconds + "|SESSION():" + id)
+                .mapToObj(id -> seconds + "|" + SESSION.format() + ":" + id)
                 .toList();
     }
 }

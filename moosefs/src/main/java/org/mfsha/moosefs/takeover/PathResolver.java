@@ -130,21 +130,21 @@ public final class PathResolver {
     /** @param wanted the inodes whose names to record; all inodes if empty */
     private static void recordName(ParsedEntry change, Set<Long> wanted, Map<Long, DirEntry> entries) {
         try {
-            switch (change.operation()) {
-                case "CREATE", "SYMLINK" -> recordName(change.numericResult(), change, 0, wanted, entries);
-                case "MOVE" -> {
+            switch (change.operation().onFiles()) {
+                case CREATE, SYMLINK -> recordName(change.numericResult(), change, 0, wanted, entries);
+                case MOVE -> {
                     if (isExchange(change)) {
                         exchange(entryOf(change, 0), entryOf(change, 2), entries);
                     } else {
                         recordName(change.numericResult(), change, 2, wanted, entries);
                     }
                 }
-                case "LINK" -> {
+                case LINK -> {
                     if (!entries.containsKey(change.number(0))) {
                         recordName(change.number(0), change, 1, wanted, entries);
                     }
                 }
-                default -> {}
+                case NONE, UNLINK, SNAPSHOT, APPEND, RESTORE, FREE_INODES -> {}
             }
         } catch (MetadataException _) {
             // A malformed entry provides no name and is reported verbatim.
@@ -207,13 +207,13 @@ public final class PathResolver {
     /** Returns the inodes to which a changelog entry refers (filesystem.c, openfiles.c). */
     private static LongStream inodes(ParsedEntry change) {
         Stream<Integer> indexes = switch (change.operation()) {
-            case "MOVE" -> Stream.of(0, 2);
-            case "LINK", "SNAPSHOT", "APPEND" -> Stream.of(0, 1);
-            case "ACQUIRE", "RELEASE" -> Stream.of(1);
-            case "CREATE", "SYMLINK", "UNLINK", "LENGTH", "WRITE", "TRUNC", "ATTR", "ACCESS", "AMTIME" -> Stream.of(0);
-            case "FLOCK", "POSIXLOCK" -> Stream.of(0);
-            case "SETXATTR", "SETACL", "SETEATTR", "SETSCLASS", "SETTRASHTIME", "REPAIR", "ROLLBACK" -> Stream.of(0);
-            case "ADDATTR", "AUTOARCH" -> Stream.of(0);
+            case MOVE -> Stream.of(0, 2);
+            case LINK, SNAPSHOT, APPEND -> Stream.of(0, 1);
+            case ACQUIRE, RELEASE -> Stream.of(1);
+            case CREATE, SYMLINK, UNLINK, LENGTH, WRITE, TRUNC, ATTR, ACCESS, AMTIME -> Stream.of(0);
+            case FLOCK, POSIXLOCK -> Stream.of(0);
+            case SETXATTR, SETACL, SETEATTR, SETSCLASS, SETTRASHTIME, REPAIR, ROLLBACK -> Stream.of(0);
+            case ADDATTR, AUTOARCH -> Stream.of(0);
             default -> Stream.of();
         };
         return indexes.flatMapToLong(index -> number(change, index));

@@ -100,22 +100,20 @@ final class RealSizeTracker implements Tracker {
         if (firstEntrySeconds == NONE) {
             firstEntrySeconds = entry.timestampSeconds();
         }
-        switch (entry.operation()) {
-            case "SCSET" -> setClass(entry);
-            case "SCDUP" ->
+        switch (entry.operation().onSizes()) {
+            case SET_CLASS -> setClass(entry);
+            case COPY_CLASS ->
                 classes.remove(
                         entry.numericResults().stream().skip(1).findFirst().orElse(NONE));
-            case "QUOTA" -> setQuota(entry.number(0), entry.number(2));
-            case "ARCHCHG" -> rearchiveSeconds = entry.number(2) == CLEAR_ARCHIVE ? 0 : rearchiveSeconds;
-            case "AUTOARCH" -> {
+            case SET_QUOTA -> setQuota(entry.number(0), entry.number(2));
+            case SET_ARCHIVE -> rearchiveSeconds = entry.number(2) == CLEAR_ARCHIVE ? 0 : rearchiveSeconds;
+            case AUTO_ARCHIVE -> {
                 boolean archived = entry.numericResults().stream().limit(1).anyMatch(chunks -> chunks > 0);
                 if (archived && entry.timestampSeconds() - firstEntrySeconds >= rearchiveSeconds) {
                     afterRearchiving = entry.version() + 1;
                 }
             }
-            default -> {
-                // Updates the real sizes on the standby as on the leader.
-            }
+            case NONE -> {}
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.RecentChanges.Append;
@@ -67,30 +68,28 @@ final class RecentChangeTracker implements Tracker {
         lastSeconds = Math.max(lastSeconds, entry.timestampSeconds());
         Optional<Recreation> previous = recreation;
         recreation = Optional.empty();
-        switch (entry.operation()) {
-            case "APPEND" -> executed(new Append(entry.number(0), entry.number(1)));
-            case "MOVE" -> moved(entry);
-            case "UNLINK" -> removed(name(entry, 0), new Removal(servedSeconds, OptionalLong.empty()));
-            case "SYMLINK" -> removals.remove(name(entry, 0));
-            case "LINK" -> removals.remove(name(entry, 1));
-            case "CREATE" -> created(name(entry, 0), entry.numericResult());
-            case "ACQUIRE" -> {
-                if (previous.isPresent() && previous.get().inode() == entry.number(1)) {
-                    var creator = OptionalLong.of(entry.number(0));
-                    removed(previous.get().name(), new Removal(previous.get().removedAt(), creator));
-                }
-            }
-            case "SNAPSHOT" -> {
+        switch (entry.operation().onFiles()) {
+            case APPEND -> executed(new Append(entry.number(0), entry.number(1)));
+            case MOVE -> moved(entry);
+            case UNLINK -> removed(name(entry, 0), new Removal(servedSeconds, OptionalLong.empty()));
+            case SYMLINK -> removals.remove(name(entry, 0));
+            case LINK -> removals.remove(name(entry, 1));
+            case CREATE -> created(name(entry, 0), entry.numericResult());
+            case SNAPSHOT -> {
                 if (entry.number(0) != 0) {
                     removals.clear(); // It can be merged into existing directories.
                 } else if ((entry.number(3) & FORCE_REMOVAL) == 0) { // mfsrmsnapshot; with -f, the name may remain.
                     removed(name(entry, 1), new Removal(servedSeconds, OptionalLong.empty()));
                 }
             }
-            case "UNDEL", "TRASH_RECOVER" -> removals.clear(); // They create the directories of a path.
-            default -> {
-                // Does not affect names.
-            }
+            case RESTORE -> removals.clear(); // They create the directories of a path.
+            case NONE, FREE_INODES -> {}
+        }
+        if (entry.operation().onOpenFiles() == OnOpenFiles.OPEN
+                && previous.isPresent()
+                && previous.get().inode() == entry.number(1)) {
+            var creator = OptionalLong.of(entry.number(0));
+            removed(previous.get().name(), new Removal(previous.get().removedAt(), creator));
         }
     }
 

@@ -7,6 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnFiles;
+import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.InheritedState.Creation;
@@ -36,9 +38,9 @@ final class RecentCreations implements Tracker {
     public void accept(ParsedEntry changelogEntry) throws MetadataException {
         Optional<ParsedEntry> create = previousCreate;
         previousCreate =
-                Optional.of(changelogEntry).filter(parsed -> parsed.operation().equals("CREATE"));
+                changelogEntry.operation().onFiles() == OnFiles.CREATE ? Optional.of(changelogEntry) : Optional.empty();
         if (create.isPresent()
-                && changelogEntry.operation().equals("ACQUIRE")
+                && changelogEntry.operation().onOpenFiles() == OnOpenFiles.OPEN
                 && changelogEntry.number(1) == create.get().numericResult()
                 && create.get().arguments().size() > 1) {
             files.addLast(new CreatedFile(

@@ -11,9 +11,12 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation;
+import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
+import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
+import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -109,51 +112,68 @@ public final class ReplayFilter {
         if (skipped.test(line)) {
             return false;
         }
-        String operation = line.operation().orElse("");
+        if (line.operation().isEmpty()) {
+            sessions.acceptUnknown(line);
+            return true;
+        }
+        ChangelogOperation operation = line.operation().get();
         try {
-            switch (operation) {
-                case "FLOCK", "POSIXLOCK" -> {
-                    return !tracksLocks || acceptLock(ParsedEntry.parse(line));
-                }
-                case "RELEASE" -> {
-                    ParsedEntry release = ParsedEntry.parse(line);
-                    flocks.release(release.number(0), release.number(1));
-                    posixLocks.release(release.number(0), release.number(1));
-                }
-                case "SESDEL", "SESDISCONNECTED" -> {
-                    return acceptEndOfSession(ParsedEntry.parse(line));
-                }
-                case "SESADD", "SESCHANGED", "SESCONNECTED" -> sessions.accept(ParsedEntry.parse(line));
-                case "CHUNKADD" ->
-                    chunks.onAdded(line.version(), ParsedEntry.parse(line).number(0));
-                case "NEXTCHUNKID" ->
-                    chunks.onSkipped(line.version(), ParsedEntry.parse(line).number(0));
-                case "UNLOCK" -> {
-                    return chunks.isEmpty()
-                            || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
-                }
-                case "SESSION" -> {
-                    // Only skips a session id.
-                }
-                default -> sessions.acceptUnknown(line);
-            }
+            return accept(operation.onSessions(), line)
+                    && accept(operation.onOpenFiles(), line)
+                    && accept(operation.onChunks(), line);
         } catch (MetadataException | NumberFormatException _) {
             // A later MooseFS may use another format, which mfsmaster itself understands.
             sessions.acceptUnknown(line);
             stopTrackingLocks();
+            return true;
+        }
+    }
+
+    private boolean accept(OnSessions effect, ChangelogEntry line) throws MetadataException {
+        switch (effect) {
+            case ADD, CHANGE, CONNECT -> sessions.accept(ParsedEntry.parse(line));
+            case DISCONNECT, DELETE -> {
+                ParsedEntry entry = ParsedEntry.parse(line);
+                if (sessions.isAbsent(entry.number(0))) {
+                    return false;
+                }
+                sessions.accept(entry);
+            }
+            case NONE, SKIP_ID -> {}
         }
         return true;
     }
 
-    private boolean acceptEndOfSession(ParsedEntry entry) throws MetadataException {
-        long session = entry.number(0);
-        if (sessions.isAbsent(session)) {
-            return false;
+    private boolean accept(OnOpenFiles effect, ChangelogEntry line) throws MetadataException {
+        switch (effect) {
+            case FLOCK, POSIX_LOCK -> {
+                return !tracksLocks || acceptLock(ParsedEntry.parse(line));
+            }
+            case CLOSE -> {
+                ParsedEntry release = ParsedEntry.parse(line);
+                flocks.release(release.number(0), release.number(1));
+                posixLocks.release(release.number(0), release.number(1));
+            }
+            case CLOSE_ALL -> {
+                long session = ParsedEntry.parse(line).number(0);
+                flocks.release(session);
+                posixLocks.release(session);
+            }
+            case NONE, OPEN -> {}
         }
-        sessions.accept(entry);
-        if (entry.operation().equals("SESDEL")) {
-            flocks.release(session);
-            posixLocks.release(session);
+        return true;
+    }
+
+    private boolean accept(OnChunks effect, ChangelogEntry line) throws MetadataException {
+        switch (effect) {
+            case ADD -> chunks.onAdded(line.version(), ParsedEntry.parse(line).number(0));
+            case SKIP_IDS ->
+                chunks.onSkipped(line.version(), ParsedEntry.parse(line).number(0));
+            case UNLOCK -> {
+                return chunks.isEmpty()
+                        || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
+            }
+            case NONE, WRITE, TRUNCATE, ROLL_BACK, DELETE, SHARE, DETACH, SET_LENGTH, REPAIR -> {}
         }
         return true;
     }
@@ -163,7 +183,7 @@ public final class ReplayFilter {
      * addition.
      */
     private boolean acceptLock(ParsedEntry entry) throws MetadataException {
-        boolean posix = entry.operation().equals("POSIXLOCK");
+        boolean posix = entry.operation().onOpenFiles() == OnOpenFiles.POSIX_LOCK;
         List<String> arguments = entry.arguments();
         if (arguments.size() != (posix ? 7 : 4) || !List.of("R", "W", "U").contains(arguments.get(3))) {
             throw new MetadataException("changelog entry " + entry.version() + " has an unknown format");
@@ -234,7 +254,10 @@ public final class ReplayFilter {
      * SESDEL, which also closes the open files of an absent session.
      */
     public static ChangelogEntry effectOfMasked(ChangelogEntry line) {
-        return line.operation().equals(Optional.of("SESDEL")) ? line : line.asNoOp();
+        boolean closesFiles = line.operation()
+                .filter(operation -> operation.onOpenFiles() == OnOpenFiles.CLOSE_ALL)
+                .isPresent();
+        return closesFiles ? line : line.asNoOp();
     }
 
     /** Returns whether the replaying mfsmaster lacks a lock that the leader has granted. */

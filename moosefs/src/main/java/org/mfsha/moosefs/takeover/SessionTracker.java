@@ -9,6 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
@@ -75,15 +76,13 @@ final class SessionTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
-        switch (entry.operation()) {
-            case "SESADD" -> put(entry.numericResult(), root(entry, 1), CONNECTED);
-            case "SESCHANGED" -> put(entry.number(0), root(entry, 2), CONNECTED);
-            case "SESCONNECTED" -> put(entry.number(0), rootOf(entry.number(0)), CONNECTED);
-            case "SESDISCONNECTED" -> put(entry.number(0), rootOf(entry.number(0)), entry.timestampSeconds());
-            case "SESDEL" -> sessions.remove(entry.number(0));
-            default -> {
-                // Does not affect sessions.
-            }
+        switch (entry.operation().onSessions()) {
+            case ADD -> put(entry.numericResult(), root(entry, 1), CONNECTED);
+            case CHANGE -> put(entry.number(0), root(entry, 2), CONNECTED);
+            case CONNECT -> put(entry.number(0), rootOf(entry.number(0)), CONNECTED);
+            case DISCONNECT -> put(entry.number(0), rootOf(entry.number(0)), entry.timestampSeconds());
+            case DELETE -> sessions.remove(entry.number(0));
+            case NONE, SKIP_ID -> {}
         }
     }
 
@@ -111,9 +110,17 @@ final class SessionTracker implements Tracker {
 
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
-        if (entry.operation().orElse(SESSION_OPERATION_PREFIX).startsWith(SESSION_OPERATION_PREFIX)) {
+        if (mayAffectSessions(entry)) {
             invalidate();
         }
+    }
+
+    /** Returns whether an entry that is malformed or unrecognized may have changed a session. */
+    static boolean mayAffectSessions(ChangelogEntry entry) {
+        if (entry.operation().isPresent()) {
+            return entry.operation().get().onSessions() != OnSessions.NONE;
+        }
+        return entry.operationName().orElse(SESSION_OPERATION_PREFIX).startsWith(SESSION_OPERATION_PREFIX);
     }
 
     void invalidate() {

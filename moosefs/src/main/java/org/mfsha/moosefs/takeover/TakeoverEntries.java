@@ -1,5 +1,8 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.SESDISCONNECTED;
+import static org.mfsha.moosefs.files.ChangelogOperation.UNLOCK;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +114,7 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         nextVersion++;
         lastSeconds = Math.max(lastSeconds, entry.seconds().orElse(0));
-        if (!applyToTrackers(entry)) {
+        if (entry.operation().isEmpty() || !applyToTrackers(entry)) {
             reader.recordUnrecognized(entry);
             trackers.forEach(tracker -> tracker.acceptUnknown(entry));
         }
@@ -120,9 +123,6 @@ public final class TakeoverEntries implements AutoCloseable {
     private boolean applyToTrackers(ChangelogEntry entry) {
         try {
             ParsedEntry parsed = ParsedEntry.parse(entry);
-            if (!ChangelogOperations.isKnown(parsed.operation())) {
-                return false;
-            }
             for (Tracker tracker : trackers) {
                 tracker.accept(parsed);
             }
@@ -216,8 +216,8 @@ public final class TakeoverEntries implements AutoCloseable {
         List<String> texts = new ArrayList<>();
         sessions.existing().stream()
                 .filter(id -> sessions.disconnectedSince(id, lastSeconds).isEmpty())
-                .forEach(id -> texts.add(seconds + "|SESDISCONNECTED(" + id + ")"));
-        locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|UNLOCK(" + chunkId + ")"));
+                .forEach(id -> texts.add(seconds + "|" + SESDISCONNECTED.format(id)));
+        locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|" + UNLOCK.format(chunkId)));
         List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
             boolean unlock = switch (lock.cause()) {
@@ -226,7 +226,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 case SHARED_WRITE, UNKNOWN -> false;
             };
             if (unlock) {
-                texts.add(nowSeconds + "|UNLOCK(" + lock.chunkId() + ")");
+                texts.add(nowSeconds + "|" + UNLOCK.format(lock.chunkId()));
             } else {
                 writes.add(openWrite(lock, seconds));
             }

@@ -66,7 +66,7 @@ final class TolerantReader {
 
     /** Records the operation of an unrecognized changelog entry. */
     void recordUnrecognized(ChangelogEntry entry) {
-        add("changelog operation " + entry.operation().orElse("without a name"));
+        add("changelog operation " + entry.operationName().orElse("without a name"));
     }
 
     private void add(String name) {

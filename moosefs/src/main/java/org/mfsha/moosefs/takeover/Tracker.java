@@ -11,7 +11,8 @@ import org.mfsha.moosefs.files.ParsedEntry;
  */
 interface Tracker {
     /**
-     * Processes the next entry, whose operation is recognized.
+     * Processes the next entry, whose operation is recognized. An implementation switches on the declared effects,
+     * without a default, and never on the operation itself.
      *
      * @throws MetadataException if its arguments or result cannot be parsed; {@link #acceptUnknown} is then called for
      *     the same entry

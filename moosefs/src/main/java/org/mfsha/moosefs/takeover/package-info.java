@@ -9,8 +9,9 @@
  * entries to append. {@link org.mfsha.moosefs.takeover.LostChangeDescriber} describes, for the operator, the entries that
  * existed only on a failed master.
  *
- * <p>mfsmaster may be newer than mfsha. {@link org.mfsha.moosefs.takeover.ChangelogOperations} lists the recognized operations,
- * and each {@code Tracker} documents how it handles others, so that no entry is generated that mfsmaster could reject.
+ * <p>mfsmaster may be newer than mfsha. {@link org.mfsha.moosefs.files.ChangelogOperation} declares the effects of the
+ * recognized operations. Each {@code Tracker} documents how it handles others, so that no entry is generated that
+ * mfsmaster could reject.
  *
  * <p>The description is based on MooseFS 3.0.117 and also holds for 4.57.5 and 4.59.2 unless noted:
  * mfsmaster/restore.c, sessions.c, openfiles.c, chunks.c.

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ChangelogEntryTest {
@@ -33,6 +34,33 @@ final class ChangelogEntryTest {
         String text = "1790000000|CREATE(1,7: 5|FLOCK%28 a|b,1,420):8";
 
         assertThat(ChangelogEntry.splitLast("6: " + text, 5)).isEqualTo(new ChangelogEntry(6, text));
+    }
+
+    @Test
+    void recognizesEveryOperationOnlyByItsExactName() {
+        for (ChangelogOperation operation : ChangelogOperation.values()) {
+            String name = operation.name();
+            assertThat(new ChangelogEntry(1, "5|" + operation.format(7, "a|b")).operation())
+                    .contains(operation);
+            // The last two are in the operation's own bucket of the hash table.
+            String longer = name + "_".repeat(255) + name.substring(name.length() - 1);
+            for (String other : List.of(name + "2", "X" + name, name.charAt(0) + "_" + name.substring(2), longer)) {
+                assertThat(new ChangelogEntry(1, "5|" + other + "()").operation())
+                        .as(other)
+                        .isEmpty();
+            }
+            assertThat(new ChangelogEntry(1, "5|" + name).operation()).isEmpty();
+            assertThat(new ChangelogEntry(1, name + "()").operation()).isEmpty();
+        }
+    }
+
+    @Test
+    void entriesAreEqualIfVersionAndTextAre() {
+        assertThat(new ChangelogEntry(NEXT.version(), NEXT.text()))
+                .isEqualTo(NEXT)
+                .hasSameHashCodeAs(NEXT)
+                .isNotEqualTo(new ChangelogEntry(1, NEXT.text()))
+                .isNotEqualTo(NEXT.asNoOp());
     }
 
     @Test

@@ -13,7 +13,7 @@ class ParsedEntryTest {
         ParsedEntry entry = parse("3: 1795367653|CREATE(1,a%2Cb,2,511,18,0,0,0):7");
         assertThat(entry.version()).isEqualTo(3);
         assertThat(entry.timestampSeconds()).isEqualTo(1795367653L);
-        assertThat(entry.operation()).isEqualTo("CREATE");
+        assertThat(entry.operation()).isEqualTo(ChangelogOperation.CREATE);
         assertThat(entry.arguments()).containsExactly("1", "a%2Cb", "2", "511", "18", "0", "0", "0");
         assertThat(entry.numericResult()).isEqualTo(7);
     }
@@ -43,7 +43,7 @@ class ParsedEntryTest {
         assertThat(storageClass.numericResult()).isEqualTo(5);
 
         ParsedEntry recovered = parse("4: 5|TRASH_RECOVER(7,1,,0,0,0,0):(p/q)");
-        assertThat(recovered.operation()).isEqualTo("TRASH_RECOVER");
+        assertThat(recovered.operation()).isEqualTo(ChangelogOperation.TRASH_RECOVER);
         assertThat(recovered.arguments()).containsExactly("7", "1", "", "0", "0", "0", "0");
         assertThat(recovered.result()).contains("(p/q)");
     }
@@ -57,10 +57,11 @@ class ParsedEntryTest {
                 "7: 4294967296|IDLE(); no valid timestamp",
                 "7: 1|IDLE; followed by an argument list",
                 "7: 1|(1); followed by an argument list",
-                "7: 1|idle(); no operation",
-                "7: 1|A(1(2); no closing parenthesis",
-                "7: 1|A(1)x; unexpected text after its arguments",
-                "7: 1|A(1):; unexpected text after its arguments",
+                "7: 1|idle(); no recognized operation",
+                "7: 1|ODDITY(); no recognized operation",
+                "7: 1|PURGE(1(2); no closing parenthesis",
+                "7: 1|PURGE(1)x; unexpected text after its arguments",
+                "7: 1|PURGE(1):; unexpected text after its arguments",
                 "7:1|A(1); missing space",
                 "0: 1|A(1); out of range",
                 "99999999999999999999: 1|A(1); does not start with a version",

@@ -61,7 +61,7 @@ class UnknownMooseFsIT {
     @ValueSource(strings = {"SESADD", "SESDEL", "CREATE", "SNAPSHOT", "ACQUIRE", "WRITE", "UNLOCK", "CHUNKADD"})
     void mfsmasterAcceptsTakeoverEntriesWhenOneOperationIsUnknown(String unknown) throws Exception {
         assumeTrue(
-                history.stream().anyMatch(entry -> entry.operation().equals(Optional.of(unknown))),
+                history.stream().anyMatch(entry -> entry.operationName().equals(Optional.of(unknown))),
                 "the operation does not occur with the installed MooseFS version");
         TakeoverEntries planner = plannerWithUnknown(unknown::equals);
 
@@ -121,7 +121,7 @@ class UnknownMooseFsIT {
     private TakeoverEntries plannerWithUnknown(Predicate<String> unknown) throws IOException {
         TakeoverEntries planner = TakeoverEntries.from(fileSystem.checkpoint(), SampleFileSystem.NOW);
         for (ChangelogEntry entry : history) {
-            String operation = entry.operation().orElseThrow();
+            String operation = entry.operationName().orElseThrow();
             planner.accept(
                     unknown.test(operation)
                             ? new ChangelogEntry(
