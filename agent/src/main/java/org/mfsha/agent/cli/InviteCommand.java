@@ -5,17 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.JoinToken;
 import org.mfsha.agent.cli.setup.SetupException;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,7 +25,6 @@ import picocli.CommandLine.Spec;
                 "Print a join token, which `mfsha join` uses to set up another host as a node, for example: `mfsha invite | ssh root@NODE mfsha join`. The token contains the cluster key and must be kept secret.")
 final class InviteCommand implements Callable<Integer> {
     private static final Path STDOUT = Path.of("/proc/self/fd/1");
-    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
 
     @Mixin
     private AgentOptions agent;
@@ -78,11 +74,8 @@ final class InviteCommand implements Callable<Integer> {
     }
 
     private static void write(Path target, String token) throws IOException, SetupException {
-        try (var channel = Files.newByteChannel(
-                target,
-                EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(OWNER_ONLY))) {
-            var _ = channel.write(StandardCharsets.UTF_8.encode(token));
+        try {
+            DurableFile.create(target, DurableFile.OWNER_ONLY, Content.of(token, StandardCharsets.UTF_8));
         } catch (FileAlreadyExistsException e) {
             throw new SetupException(target + " already exists and will not be overwritten", e);
         }
@@ -95,8 +88,8 @@ final class InviteCommand implements Callable<Integer> {
     private static void requirePrivateOutput() throws IOException, SetupException {
         String output = Files.readSymbolicLink(STDOUT).toString();
         boolean terminal = output.startsWith("/dev/pts/") || output.startsWith("/dev/tty");
-        boolean accessibleToOthers =
-                Files.isRegularFile(STDOUT) && !OWNER_ONLY.containsAll(Files.getPosixFilePermissions(STDOUT));
+        boolean accessibleToOthers = Files.isRegularFile(STDOUT)
+                && !DurableFile.OWNER_ONLY.containsAll(Files.getPosixFilePermissions(STDOUT));
         if (terminal || accessibleToOthers) {
             throw new SetupException("the join token contains the cluster key, which other users could read "
                     + (terminal ? "on the terminal" : "in " + output)

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,6 +20,8 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -71,7 +72,8 @@ final class SupportBundleCommand implements Callable<Integer> {
         }
         add("log", this::log);
         try {
-            write(new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n");
+            String text = new Redaction(configuredPaths).apply(String.join("\n", sections)) + "\n";
+            DurableFile.create(file, DurableFile.OWNER_ONLY, Content.of(text, StandardCharsets.UTF_8));
         } catch (FileAlreadyExistsException e) {
             throw new CommandException(ExitStatus.FAILED, file + " already exists and will not be overwritten");
         } catch (IOException e) {
@@ -80,16 +82,6 @@ final class SupportBundleCommand implements Callable<Integer> {
         spec.commandLine().getOut().println("Wrote " + file + ". Read it before you send it.");
         spec.commandLine().getOut().flush();
         return ExitStatus.OK;
-    }
-
-    private void write(String text) throws IOException {
-        Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        try {
-            Files.writeString(file, text);
-        } catch (IOException e) {
-            Files.deleteIfExists(file);
-            throw e;
-        }
     }
 
     /** A failure becomes the content of its section, because a bundle is needed most when something is broken. */

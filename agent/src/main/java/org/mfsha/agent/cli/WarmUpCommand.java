@@ -30,6 +30,8 @@ import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
 
 /**
@@ -74,10 +76,9 @@ final class WarmUpCommand implements Callable<Integer> {
 
     private static void readConfig(Path scratch) throws Exception {
         Path file = scratch.resolve("cfg");
-        Files.writeString(
-                file,
-                "NODE_NAME = w1\nCANDIDATES = m1@127.0.0.2, m2@127.0.0.3\nWITNESSES = w1@127.0.0.1\nKEY_FILE = "
-                        + scratch.resolve("key") + "\n");
+        String text = "NODE_NAME = w1\nCANDIDATES = m1@127.0.0.2, m2@127.0.0.3\nWITNESSES = w1@127.0.0.1\nKEY_FILE = "
+                + scratch.resolve("key") + "\n";
+        DurableFile.createUnsynced(file, DurableFile.DEFAULT_MODE, Content.of(text, StandardCharsets.UTF_8));
         try {
             new ConfigReader().read(file);
         } catch (ConfigException e) {

@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.LostChange;
 import tools.jackson.jr.ob.JSON;
 
@@ -44,10 +45,15 @@ public final class LostChangeStore {
                 .sorted(Comparator.comparingLong(LostChange::version))
                 .collect(Collectors.toCollection(ArrayDeque::new));
         Path file = file(epoch);
-        Path temporary = DurableFile.createDirectories(directory).resolve(file.getFileName() + ".new");
+        DurableFile.createDirectories(directory);
+        long[] count = {0};
+        DurableFile.replace(file, DurableFile.DEFAULT_MODE, out -> count[0] = merge(file, added, out));
+        return count[0];
+    }
+
+    private static long merge(Path file, Deque<LostChange> added, OutputStream out) throws IOException {
         long count = 0;
-        try (var in = Files.exists(file) ? Files.newBufferedReader(file) : new BufferedReader(Reader.nullReader());
-                var out = Files.newBufferedWriter(temporary)) {
+        try (var in = Files.exists(file) ? Files.newBufferedReader(file) : new BufferedReader(Reader.nullReader())) {
             Optional<Change> stored = next(in);
             while (stored.isPresent() || !added.isEmpty()) {
                 long version = Math.min(
@@ -61,12 +67,11 @@ public final class LostChangeStore {
                     distinct.add(Change.of(added.removeFirst()));
                 }
                 for (Change change : distinct) {
-                    out.write(JSON.std.asString(RecordJson.toMap(change)) + "\n");
+                    out.write((JSON.std.asString(RecordJson.toMap(change)) + "\n").getBytes(StandardCharsets.UTF_8));
                 }
                 count += distinct.size();
             }
         }
-        DurableFile.install(temporary, file);
         return count;
     }
 

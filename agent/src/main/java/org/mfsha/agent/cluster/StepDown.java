@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
@@ -24,6 +23,7 @@ import org.mfsha.core.replica.StepDownPolicy;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.StepDownPolicy.Decision;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe. */
 public final class StepDown {

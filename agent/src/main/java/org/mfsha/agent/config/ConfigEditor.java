@@ -1,19 +1,17 @@
 package org.mfsha.agent.config;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /** Updates individual values in an operator's configuration file and preserves all other lines. */
 public final class ConfigEditor {
@@ -44,22 +42,6 @@ public final class ConfigEditor {
      */
     public static synchronized void update(Path file, Map<String, String> values) throws IOException {
         Path real = file.toRealPath(); // The file may be a symbolic link.
-        Path backup = real.resolveSibling(real.getFileName() + ".old");
-        Path temporary = real.resolveSibling(real.getFileName() + ".new");
-        Files.copy(real, backup, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
-        Files.copy(real, temporary, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
-        byte[] text = update(Files.readString(real), values).getBytes(StandardCharsets.UTF_8);
-        try (FileChannel out =
-                FileChannel.open(temporary, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-            ByteBuffer buffer = ByteBuffer.wrap(text);
-            while (buffer.hasRemaining()) {
-                out.write(buffer);
-            }
-            out.force(true);
-        }
-        Files.move(temporary, real, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        try (FileChannel directory = FileChannel.open(real.resolveSibling("."))) {
-            directory.force(true);
-        }
+        DurableFile.replaceWithBackup(real, Content.of(update(Files.readString(real), values), StandardCharsets.UTF_8));
     }
 }

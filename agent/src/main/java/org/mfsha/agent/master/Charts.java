@@ -5,17 +5,13 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.Optional;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Keeps this node's copy of the data behind MooseFS's charts. mfsmaster saves it once per hour, and reads it after the
@@ -28,6 +24,8 @@ public final class Charts {
 
     /** Several times the size that MooseFS 4.59.2 writes. */
     private static final long MAX_BYTES = 64 << 20;
+
+    private static final int BLOCK_BYTES = 8_192;
 
     /** mfsmaster rewrites the file in place, so a more recent one may be incomplete. */
     private static final long WRITE_MILLIS = 2_000;
@@ -93,19 +91,28 @@ public final class Charts {
             throws IOException {
         Path temporary = file.resolveSibling(NAME + suffix);
         Files.deleteIfExists(temporary);
-        try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            if (out.transferFrom(Channels.newChannel(in), 0, MAX_BYTES) == MAX_BYTES || in.read() >= 0) {
-                throw new IOException(NAME + " could not be copied completely, or exceeds " + MAX_BYTES + " bytes");
-            }
+        try {
+            DurableFile.createUnsynced(temporary, DurableFile.DEFAULT_MODE, out -> copyWithinLimit(in, out));
             Files.setLastModifiedTime(temporary, FileTime.fromMillis(version));
             if (owner.isPresent()) {
                 owner.get().apply(temporary);
             }
-            out.force(true);
-            Files.move(temporary, target, StandardCopyOption.REPLACE_EXISTING); // It may be on another file system.
-            DurableFile.fsyncParent(target);
+            DurableFile.fsyncFile(temporary);
+            DurableFile.move(temporary, target); // It may be on another file system.
         } finally {
             Files.deleteIfExists(temporary);
+        }
+    }
+
+    private static void copyWithinLimit(InputStream in, OutputStream out) throws IOException {
+        byte[] block = new byte[BLOCK_BYTES];
+        long total = 0;
+        for (int length = in.read(block); length >= 0; length = in.read(block)) {
+            total += length;
+            if (total >= MAX_BYTES) {
+                throw new IOException(NAME + " exceeds " + MAX_BYTES + " bytes");
+            }
+            out.write(block, 0, length);
         }
     }
 }

@@ -1,25 +1,20 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
  * Holds the MooseFS configuration that is in effect on this node. This is the latest configuration applied to the
@@ -94,32 +89,11 @@ public final class ConfigStore {
     public synchronized void updateOperatorFiles() throws IOException {
         SharedConfig config = current();
         for (SettingsFile changed : config.differences(readOperatorFiles())) {
-            replace(
-                    changed.target(masterCfg),
-                    changed == SettingsFile.MASTER
-                            ? config.masterCfg(MasterConfigFile.read(masterCfg)).text()
-                            : config.text(changed));
+            String text = changed == SettingsFile.MASTER
+                    ? config.masterCfg(MasterConfigFile.read(masterCfg)).text()
+                    : config.text(changed);
+            DurableFile.replaceWithBackup(changed.target(masterCfg), Content.of(text, StandardCharsets.ISO_8859_1));
         }
-    }
-
-    /** Replaces a file, preserving its owner and permissions. The previous contents are saved as FILE.old. */
-    private static void replace(Path target, String text) throws IOException {
-        Path temporary = target.resolveSibling(target.getFileName() + ".new");
-        Files.deleteIfExists(temporary);
-        if (Files.exists(target)) {
-            Path old = target.resolveSibling(target.getFileName() + ".old");
-            Files.copy(
-                    target,
-                    old,
-                    StandardCopyOption.COPY_ATTRIBUTES,
-                    StandardCopyOption.REPLACE_EXISTING,
-                    LinkOption.NOFOLLOW_LINKS);
-            Files.copy(target, temporary, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
-        } else {
-            createPrivate(temporary);
-        }
-        overwrite(temporary, text);
-        DurableFile.install(temporary, target);
     }
 
     /** Fails if mfsmaster would ignore a line of the configuration's mfsmaster.cfg, which it may do silently. */
@@ -161,25 +135,7 @@ public final class ConfigStore {
             ownership.grantRead(file);
             return; // Skipping the write also works on a full disk.
         }
-        Path temporary = file.resolveSibling(file.getFileName() + ".new");
-        Files.deleteIfExists(temporary);
-        overwrite(createPrivate(temporary), text);
-        ownership.grantRead(temporary);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    private static void overwrite(Path file, String text) throws IOException {
-        try (FileChannel out = DurableFile.openForWriting(file)) {
-            ByteBuffer bytes = StandardCharsets.ISO_8859_1.newEncoder().encode(CharBuffer.wrap(text));
-            out.truncate(0);
-            while (bytes.hasRemaining()) {
-                out.write(bytes);
-            }
-        }
-    }
-
-    private static Path createPrivate(Path file) throws IOException {
-        return Files.createFile(
-                file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        DurableFile.replaceUnsynced(
+                file, DurableFile.OWNER_ONLY, Content.of(text, StandardCharsets.ISO_8859_1), ownership::grantRead);
     }
 }

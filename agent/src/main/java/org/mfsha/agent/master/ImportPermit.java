@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Permits one import of the metadata in mfsmaster's own data directory. {@code mfsha init} grants the permit, and the

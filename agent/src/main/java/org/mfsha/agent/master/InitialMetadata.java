@@ -1,12 +1,14 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import org.mfsha.moosefs.files.ChangelogOperation;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
  * Creates the metadata of an empty file system. It runs {@code mfsmaster restore} on the eight-byte file that the
@@ -22,9 +24,13 @@ final class InitialMetadata {
     static void create(Path directory, OfflineRestore restore) throws IOException, InterruptedException {
         Instant now = Instant.now();
         String operation = ChangelogOperation.SETMETAID.format(Long.toUnsignedString(newMetadataId(now)));
-        Files.writeString(directory.resolve("metadata.mfs"), NEW_INSTALLATION);
-        Files.writeString(directory.resolve("changelog.0.mfs"), "1: " + now.getEpochSecond() + "|" + operation + "\n");
+        write(directory.resolve("metadata.mfs"), NEW_INSTALLATION);
+        write(directory.resolve("changelog.0.mfs"), "1: " + now.getEpochSecond() + "|" + operation + "\n");
         restore.run(directory, TIMEOUT, () -> true);
+    }
+
+    private static void write(Path file, String text) throws IOException {
+        DurableFile.createUnsynced(file, DurableFile.DEFAULT_MODE, Content.of(text, StandardCharsets.US_ASCII));
     }
 
     /** Generates a metadata id as mfsmaster does, from the current time and a random number. */

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Writes the output of an mfsmaster to a log file, and retains one rotated file. Lines that cannot be written are
@@ -40,7 +40,7 @@ final class MasterLog {
             if (Files.exists(file) && Files.size(file) >= maxBytes) {
                 Files.move(file, file.resolveSibling(file.getFileName() + ".old"), StandardCopyOption.REPLACE_EXISTING);
             }
-            Files.write(file, bytes, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            DurableFile.append(file, bytes);
             failed = false;
         } catch (IOException e) {
             if (!failed) {

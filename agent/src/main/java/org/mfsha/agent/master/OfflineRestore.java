@@ -109,12 +109,12 @@ public final class OfflineRestore {
     private Path run(Path directory, Duration timeout, BooleanSupplier shouldContinue, EmergencySaves.Watch watch)
             throws IOException, InterruptedException {
         chownToMaster(directory);
-        Files.writeString(
+        ConfigStore.writeForMaster(
                 configuration,
                 template.withWarningsLogged()
                         .with(Map.of(MasterConfigFile.DATA_PATH, directory.toString()))
                         .text(),
-                StandardCharsets.ISO_8859_1);
+                ownership);
         List<String> command = new ArrayList<>();
         if (priority == RestorePriority.BACKGROUND) {
             command.addAll(LOWEST_PRIORITY);

@@ -13,7 +13,7 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Takes mfsmaster's own data directory out of use once the cluster has had a leader, so that programs that read it

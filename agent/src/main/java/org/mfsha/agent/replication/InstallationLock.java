@@ -5,8 +5,8 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Locks a MooseFS data directory so that mfsmaster cannot start in it, and detects an mfsmaster that is already running
@@ -35,7 +35,7 @@ final class InstallationLock implements AutoCloseable {
         if (!Files.exists(file)) {
             return new InstallationLock(directory, Optional.empty());
         }
-        FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
+        FileChannel channel = DurableFile.openForWriting(file);
         boolean locked = false;
         try {
             FileLock lock = channel.tryLock();

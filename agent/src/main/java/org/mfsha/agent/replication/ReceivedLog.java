@@ -11,7 +11,6 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.mfsha.agent.master.standby.LogPosition;
 import org.mfsha.agent.master.standby.ReplicaLog;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.ReplicaContents;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.core.history.Lineage;
@@ -21,6 +20,7 @@ import org.mfsha.linux.Resources;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogFollower;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**

@@ -43,7 +43,6 @@ import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ColdStartMarker;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -59,6 +58,7 @@ import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**

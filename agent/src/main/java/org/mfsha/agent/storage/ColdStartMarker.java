@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Detects a cold start: the host has lost power or crashed while the agent's changelog was not fsynced, so its last

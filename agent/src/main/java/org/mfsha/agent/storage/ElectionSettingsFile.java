@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Persists the election settings that this voter last used. Not thread-safe. */
 public final class ElectionSettingsFile {

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Persists the in-sync set, that is, the nodes that may replace the leader, so that a voter retains it across a power

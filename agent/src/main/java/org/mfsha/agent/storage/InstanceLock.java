@@ -3,7 +3,7 @@ package org.mfsha.agent.storage;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** A file lock that allows only one agent per data directory. The kernel releases it when the process exits. */
 public final class InstanceLock implements AutoCloseable {
@@ -21,7 +21,7 @@ public final class InstanceLock implements AutoCloseable {
     public static InstanceLock acquire(Path dataPath) throws IOException {
         DurableFile.createDirectories(dataPath);
         Path file = dataPath.resolve("lock");
-        FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel = DurableFile.openOrCreate(file);
         if (channel.tryLock() == null) {
             channel.close();
             throw new IOException("another mfsha agent is already using " + dataPath + ": stop it first");

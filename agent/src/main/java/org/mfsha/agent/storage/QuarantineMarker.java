@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * A marker file in a replica directory, which records that some or all of the replica's data is not part of the

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**

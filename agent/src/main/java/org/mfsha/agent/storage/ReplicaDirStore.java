@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Manages this node's directories under DATA_PATH: replicas, leader logs, the archive and runtime files. The package
@@ -190,7 +191,8 @@ public final class ReplicaDirStore {
 
     /** Returns the numeric id of mfsmaster's user, which Java reveals only as the owner of a file. */
     public int masterUid() throws IOException {
-        Path probe = Files.write(runDirectory().resolve("master-uid"), new byte[0]);
+        Path probe = runDirectory().resolve("master-uid");
+        DurableFile.openOrCreate(probe).close();
         ownership.apply(probe);
         return (int) Files.getAttribute(probe, "unix:uid");
     }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Allocates the session number, a persistent counter that increases with every start of the agent. */
 public final class SessionNumber {

@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
@@ -59,7 +60,6 @@ public final class TakeoverMarker {
     }
 
     private void write(String text) throws IOException {
-        Path temporary = Files.writeString(file.resolveSibling(file.getFileName() + ".new"), text);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFile.replaceUnsynced(file, DurableFile.DEFAULT_MODE, Content.of(text, StandardCharsets.UTF_8), _ -> {});
     }
 }

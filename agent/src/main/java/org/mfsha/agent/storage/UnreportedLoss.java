@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.replica.Step;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Marks a replaced replica whose lost entries have not been reported yet, so that a restart does not forget them. */
 public final class UnreportedLoss {

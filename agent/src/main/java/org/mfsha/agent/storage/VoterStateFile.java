@@ -18,6 +18,7 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Pause;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Persists the voter state: the promised epoch, the accepted lineage, the membership and the pause. Not thread-safe.

@@ -11,6 +11,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
@@ -23,6 +26,7 @@ import org.mfsha.agent.config.Key;
 import org.mfsha.agent.runtime.DaemonProcess;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Enforces the package dependency rules that the {@code package-info} files describe, and other structural rules. */
 final class ArchitectureTest {
@@ -231,6 +235,38 @@ final class ArchitectureTest {
                         "PathResolver",
                         "SessionTracker",
                         "TolerantReader");
+    }
+
+    @Test
+    void onlyListedCodeWritesFilesWithoutDurableFile() {
+        assertThat(accesses(ArchitectureTest::writesFile)
+                        .filter(access -> !access.getOriginOwner().isEquivalentTo(DurableFile.class))
+                        .map(access -> access.getOriginOwner().getSimpleName() + "."
+                                + access.getOrigin().getName()))
+                .containsOnly(
+                        // These write to /proc.
+                        "OfflineRestore.raiseOomScore",
+                        "ProcessProtection.avoidOomKiller",
+                        "ProcessProtection.setAutogroupPriority",
+                        // The module linux cannot use DurableFile. The gate's files last only as long as its process.
+                        "PipeGate.createFiles",
+                        // A child process writes its output to a file that no other user can replace.
+                        "ConfigValidator.run",
+                        "OfflineRestore.run",
+                        "SupportBundleCommand.log");
+    }
+
+    /** A channel is writable only with one of the two options. */
+    private static boolean writesFile(JavaAccess<?> access) {
+        String target = access.getTarget().getFullName();
+        return isTo(access, StandardOpenOption.class, "WRITE|APPEND")
+                || isTo(access, Files.class, "write.*|newOutputStream|newBufferedWriter|create(Temp)?File")
+                || (isTo(access, Files.class, "copy") && !target.contains("OutputStream"))
+                || isTo(access, RandomAccessFile.class, "write.*|setLength|getChannel")
+                || isTo(access, ProcessBuilder.Redirect.class, "to|appendTo")
+                || (isTo(access, ProcessBuilder.class, "redirect(Output|Error)") && target.contains("java.io.File"))
+                || target.matches("java.io.(FileOutputStream|FileWriter).<init>.*")
+                || target.matches("java.io.Print(Stream|Writer).<init>.java.(io.File|lang.String).*");
     }
 
     private static Stream<JavaAccess<?>> accesses(Predicate<JavaAccess<?>> filter) {

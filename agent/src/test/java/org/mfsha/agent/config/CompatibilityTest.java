@@ -32,12 +32,12 @@ import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.agent.storage.SessionNumber;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.core.NodeId;
+import org.mfsha.moosefs.files.DurableFile;
 import tools.jackson.jr.ob.JSON;
 
 /**

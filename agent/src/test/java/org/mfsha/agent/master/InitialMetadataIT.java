@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.master.OfflineRestore.RestorePriority;
@@ -26,6 +27,14 @@ class InitialMetadataIT {
 
         assertThat(one.version()).isEqualTo(2);
         assertThat(one.metadataId()).isNotZero().isNotEqualTo(other.metadataId());
+    }
+
+    @Test
+    void otherUsersCannotReadTheConfigurationOfTheRestore() throws Exception {
+        create("one");
+
+        assertThat(Files.getPosixFilePermissions(directory.resolve("mfsmaster-restore.cfg")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
     }
 
     private MetadataFile create(String name) throws IOException, InterruptedException {

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.linux.FileDescriptor;
 
 @Timeout(30)
 final class InstallationLockTest {
@@ -34,6 +35,14 @@ final class InstallationLockTest {
         InstallationLock.acquire(directory).close();
 
         assertThat(directory.resolve(".mfsmaster.lock")).isEmptyFile();
+    }
+
+    @Test
+    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void rejectsFifoInPlaceOfLockFileWithoutBlocking() throws IOException {
+        FileDescriptor.createPipe(directory.resolve(".mfsmaster.lock"));
+
+        assertThatThrownBy(() -> InstallationLock.acquire(directory)).hasMessageContaining("not a regular file");
     }
 
     @Test

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.moosefs.files.DurableFile;
 
 final class InSyncFileTest {
     @TempDir

@@ -15,6 +15,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.ProcessProtection;
+import org.mfsha.moosefs.files.DurableFile;
 
 final class ReplicaDirStoreIT {
     private static final Lineage LINEAGE =

@@ -17,6 +17,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Pause;
+import org.mfsha.moosefs.files.DurableFile;
 
 final class VoterStateFileTest {
     private static final Lineage LINEAGE = new Lineage(List.of(

@@ -8,7 +8,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -76,11 +75,10 @@ public final class ChangelogFile implements AutoCloseable {
         }
         boolean isNew = Files.notExists(file);
         if (isNew) {
-            Files.createFile(file);
+            DurableFile.openOrCreate(file).close();
         }
         long first = firstVersion(file, versionIfEmpty);
-        FileChannel channel =
-                FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+        FileChannel channel = DurableFile.openForWriting(file);
         try {
             ChangelogFile changelog = new ChangelogFile(file, channel, first);
             changelog.isNameUnsynced = isNew;
@@ -243,9 +241,7 @@ public final class ChangelogFile implements AutoCloseable {
         try {
             channel.force(false);
             if (isNameUnsynced) {
-                try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
-                    directory.force(true);
-                }
+                DurableFile.fsyncParent(file);
                 isNameUnsynced = false;
             }
         } catch (ClosedChannelException e) {

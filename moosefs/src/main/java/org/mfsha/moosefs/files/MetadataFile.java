@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -99,7 +98,7 @@ public record MetadataFile(Path path, String format, long version, long metadata
      * meta_store, 3.0.117 to 4.59.2). Does not follow a symbolic link.
      */
     public void writeVersion(long newVersion) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+        try (FileChannel channel = DurableFile.openForWriting(path)) {
             ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, newVersion);
             channel.position(HEADER_BYTES - 2 * Long.BYTES);
             while (bytes.hasRemaining()) {

@@ -1,16 +1,9 @@
 package org.mfsha.moosefs.files;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -24,8 +17,6 @@ import java.util.stream.Stream;
  * checkpoint, so it cannot be restored by mistake.
  */
 public final class ReplicaDirAssembler {
-    private static final int BUFFER_BYTES = 128 * 1024;
-
     private ReplicaDirAssembler() {}
 
     /**
@@ -82,7 +73,7 @@ public final class ReplicaDirAssembler {
                     + ", but the requested version is " + untilVersion.getAsLong());
         }
         linkOrCopy(checkpoint.path(), target.resolve(ReplicaDir.CHECKPOINT_NAME));
-        force(target);
+        DurableFile.fsyncDirectory(target);
         return new ReplicaDir(target, checkpoint.version(), end, checkpoint.metadataId(), filesWithPartialLine);
     }
 
@@ -96,8 +87,7 @@ public final class ReplicaDirAssembler {
     }
 
     private static void write(ChangelogMerger merger, Path file, long untilVersion) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-                OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES)) {
+        DurableFile.create(file, DurableFile.DEFAULT_MODE, out -> {
             while (merger.nextVersion() < untilVersion) {
                 Optional<ChangelogEntry> entry = merger.next();
                 if (entry.isEmpty()) {
@@ -105,9 +95,7 @@ public final class ReplicaDirAssembler {
                 }
                 out.write(entry.get().bytes());
             }
-            out.flush();
-            channel.force(true);
-        }
+        });
     }
 
     private static void linkOrCopy(Path checkpoint, Path target) throws IOException {
@@ -116,16 +104,8 @@ public final class ReplicaDirAssembler {
         } catch (FileSystemException | UnsupportedOperationException _) {
             // The target is on another file system, or hard links are not supported. The owner of the source may have
             // replaced it with a link to a file that only root can read.
-            try (InputStream in = Files.newInputStream(checkpoint, LinkOption.NOFOLLOW_LINKS)) {
-                Files.copy(in, target);
-            }
+            DurableFile.createUnsynced(target, DurableFile.DEFAULT_MODE, DurableFile.Content.of(checkpoint));
         }
-        force(target); // A linked file may not be on disk yet either.
-    }
-
-    private static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        DurableFile.fsyncFile(target); // A linked file may not be on disk yet either.
     }
 }

@@ -7,7 +7,8 @@
  * {@link org.mfsha.moosefs.files.ChangelogFile} is a changelog that mfsha writes itself, in complete lines only.
  * {@link org.mfsha.moosefs.files.ReplicaDirAssembler} builds a replica from any data directory of a master or metalogger,
  * without modifying the source. A replica contains exactly {@code metadata.mfs.back} and {@code changelog.0.mfs}, which
- * {@code mfsmaster -a} restores.
+ * {@code mfsmaster -a} restores. This module and the agent write all files through
+ * {@link org.mfsha.moosefs.files.DurableFile}.
  *
  * <p>A new installation has no checkpoint yet, only the 8-byte placeholder {@code MFSM NEW} ({@code metadata.mfs.empty}
  * in the MooseFS package). Given this placeholder as {@code metadata.mfs}, and a changelog whose entry 1 is

@@ -1,18 +1,13 @@
 package org.mfsha.moosefs.takeover;
 
-import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.MetadataFile.Section;
@@ -96,14 +91,10 @@ public final class IssuedIds {
             if (!reader.unrecognized().isEmpty()) {
                 return false;
             }
-            var mode = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(source.path()));
-            try (FileChannel file = FileChannel.open(
-                            target, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode);
-                    var out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file)))) {
-                write(source, out, existing, count[0], nowSeconds);
-                out.flush();
-                file.force(true);
-            }
+            DurableFile.create(
+                    target,
+                    Files.getPosixFilePermissions(source.path()),
+                    out -> write(source, new DataOutputStream(out), existing, count[0], nowSeconds));
             return true;
         }
     }

@@ -1,14 +1,8 @@
 package org.mfsha.moosefs.takeover;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -18,6 +12,7 @@ import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
 import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.ChangelogReader;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
@@ -300,24 +295,19 @@ public final class ReplayFilter {
 
     /** Rewrites the whole file. The entries up to {@code lastAccepted} have been processed, and all before it replay. */
     private void rewrite(Path changelog, long lastAccepted, boolean lastReplays, Observer observer) throws IOException {
-        Path temporary = changelog.resolveSibling("masking.tmp");
-        try (ChangelogReader reader = ChangelogReader.open(changelog);
-                FileChannel file =
-                        FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-                OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file))) {
-            for (var line = reader.next(); line.isPresent(); line = reader.next()) {
-                ChangelogEntry entry = line.get();
-                boolean replays = entry.version() > lastAccepted
-                        ? acceptAndNotify(entry, observer)
-                        : entry.version() < lastAccepted || lastReplays;
-                out.write(replays ? entry.replayBytes() : entry.maskedBytes());
-            }
-            out.flush();
-            file.force(true);
+        Path temporary = changelog.resolveSibling("masking.tmp"); // No reader can mistake this name for a changelog.
+        Files.deleteIfExists(temporary);
+        try (ChangelogReader reader = ChangelogReader.open(changelog)) {
+            DurableFile.create(temporary, DurableFile.DEFAULT_MODE, out -> {
+                for (var line = reader.next(); line.isPresent(); line = reader.next()) {
+                    ChangelogEntry entry = line.get();
+                    boolean replays = entry.version() > lastAccepted
+                            ? acceptAndNotify(entry, observer)
+                            : entry.version() < lastAccepted || lastReplays;
+                    out.write(replays ? entry.replayBytes() : entry.maskedBytes());
+                }
+            });
         }
-        Files.move(temporary, changelog, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(changelog.toAbsolutePath().getParent())) {
-            directory.force(true);
-        }
+        DurableFile.move(temporary, changelog);
     }
 }

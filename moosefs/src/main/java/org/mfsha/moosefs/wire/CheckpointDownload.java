@@ -3,16 +3,15 @@ package org.mfsha.moosefs.wire;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32;
+import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 
 /**
@@ -177,7 +176,7 @@ public final class CheckpointDownload {
             commit(newestPart, "changelog.0.mfs");
             commit(olderPart, "changelog.1.mfs");
             commit(checkpointPart, CHECKPOINT_NAME);
-            forceDirectory();
+            DurableFile.fsyncDirectory(directory);
             return new Result.Complete(MetadataFile.open(directory.resolve(CHECKPOINT_NAME)));
         } finally {
             Files.deleteIfExists(checkpointPart);
@@ -208,18 +207,15 @@ public final class CheckpointDownload {
     }
 
     private void fetch(Path part, long size) throws IOException {
-        try (FileChannel out = FileChannel.open(
-                part, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+        Files.deleteIfExists(part);
+        DurableFile.create(part, DurableFile.DEFAULT_MODE, out -> {
             for (long offset = 0; offset < size; ) {
                 int length = limit.acquire((int) Math.min(BLOCK_BYTES, size - offset));
                 ByteBuffer block = block(offset, length);
-                while (block.hasRemaining()) {
-                    out.write(block);
-                }
+                out.write(block.array(), block.arrayOffset() + block.position(), length);
                 offset += length;
             }
-            out.force(true);
-        }
+        });
     }
 
     private ByteBuffer block(long offset, int length) throws IOException {
@@ -251,12 +247,6 @@ public final class CheckpointDownload {
             Files.deleteIfExists(target); // A file from an earlier download does not match the new checkpoint.
         } else {
             Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
-        }
-    }
-
-    private void forceDirectory() throws IOException {
-        try (FileChannel handle = FileChannel.open(directory, StandardOpenOption.READ)) {
-            handle.force(true);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Stores whether this node is in maintenance mode, which prevents it from becoming the leader. The state is persisted

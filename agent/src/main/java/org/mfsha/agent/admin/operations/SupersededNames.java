@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Records the names of the nodes that a forced new cluster has excluded, so that they are not given to new nodes. The transport identifies a node by its name: if the old node returned, it would displace the new one instead of being fenced.

@@ -23,12 +23,12 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Runs this node's readiness checks and builds its health report.

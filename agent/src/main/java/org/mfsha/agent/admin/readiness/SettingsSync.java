@@ -18,7 +18,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedSettings;
-import org.mfsha.agent.storage.DurableFile;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Validates and installs the {@link SharedSettings} on any kind of node, and reports differences between nodes.

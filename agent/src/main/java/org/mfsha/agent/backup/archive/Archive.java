@@ -1,5 +1,7 @@
 package org.mfsha.agent.backup.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.Closeable;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -10,7 +12,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,13 +19,14 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.LineageText;
 import org.mfsha.linux.zstd.ZstdOutput;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Reads, writes and deletes the files of an archive. A file under its final name is always complete: it is written as
@@ -174,11 +176,13 @@ public record Archive(Path root, CompressionThrottle throttle) {
         Path unfinished = Files.createDirectories(root).resolve(UNFINISHED);
         FileTrees.delete(unfinished);
         try {
-            Path target;
-            try (OutputStream out = new ZstdOutput(throttled(Files.newOutputStream(unfinished)))) {
-                target = content.write(out);
-            }
-            DurableFile.install(unfinished, target);
+            var target = new AtomicReference<Path>();
+            DurableFile.createUnsynced(unfinished, DurableFile.DEFAULT_MODE, file -> {
+                try (OutputStream out = new ZstdOutput(throttled(file))) {
+                    target.set(content.write(out));
+                }
+            });
+            DurableFile.install(unfinished, requireNonNull(target.get()));
         } finally {
             Files.deleteIfExists(unfinished);
         }
@@ -225,11 +229,7 @@ public record Archive(Path root, CompressionThrottle throttle) {
     }
 
     private FileChannel lockFile() throws IOException {
-        return FileChannel.open(
-                Files.createDirectories(root).resolve("lock"),
-                StandardOpenOption.CREATE,
-                StandardOpenOption.READ,
-                StandardOpenOption.WRITE);
+        return DurableFile.openOrCreate(Files.createDirectories(root).resolve("lock"));
     }
 
     /** Atomically removes a file or directory from the archive. */

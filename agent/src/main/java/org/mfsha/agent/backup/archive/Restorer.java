@@ -2,13 +2,12 @@ package org.mfsha.agent.backup.archive;
 
 import static java.util.Objects.requireNonNull;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,13 +19,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.master.OfflineRestore;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.IssuedIds;
@@ -163,20 +163,15 @@ public final class Restorer {
                 .sorted()
                 .forEach(entry -> output.accept(
                         "WARNING: --skip-entry " + entry + " has no effect, because it is not one of these entries"));
-        Files.createDirectory(workDir);
+        // The metadata contains the names of all files, and other users may be able to enter the destination.
+        Files.createDirectory(
+                workDir, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         IssuedIds issued;
         try {
             issued = issuedIds(timeline, workDir.resolve("newest"));
-            try (OutputStream out = append(workDir.resolve(ReplicaDir.CHECKPOINT_NAME))) {
-                checkpoint.copy(out);
-            }
-            for (Timeline.Slice slice : slices) {
-                try (OutputStream out = append(workDir.resolve(ReplicaDir.CHANGELOG_NAME))) {
-                    slice.segment().read(slice.from(), slice.until(), entry -> {
-                        out.write(entry.bytes());
-                        return true;
-                    });
-                }
+            createWorkFile(workDir.resolve(ReplicaDir.CHECKPOINT_NAME), checkpoint::copy);
+            if (!slices.isEmpty()) {
+                createWorkFile(workDir.resolve(ReplicaDir.CHANGELOG_NAME), out -> copy(slices, out));
             }
             ReplayFilter.from(
                             MetadataFile.open(workDir.resolve(ReplicaDir.CHECKPOINT_NAME)),
@@ -197,9 +192,7 @@ public final class Restorer {
                 .toList();
         Segment newest =
                 segments.stream().filter(Segment::isCheckpoint).toList().getLast();
-        try (OutputStream out = append(temporary)) {
-            newest.copy(out);
-        }
+        createWorkFile(temporary, newest::copy);
         var issued = new IssuedIds();
         issued.add(MetadataFile.open(temporary));
         Files.delete(temporary);
@@ -220,9 +213,17 @@ public final class Restorer {
         return issued;
     }
 
-    private static OutputStream append(Path file) throws IOException {
-        return new BufferedOutputStream(
-                Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+    private static void createWorkFile(Path file, Content content) throws IOException {
+        DurableFile.createUnsynced(file, DurableFile.DEFAULT_MODE, content);
+    }
+
+    private static void copy(List<Timeline.Slice> slices, OutputStream out) throws IOException {
+        for (Timeline.Slice slice : slices) {
+            slice.segment().read(slice.from(), slice.until(), entry -> {
+                out.write(entry.bytes());
+                return true;
+            });
+        }
     }
 
     /** Runs mfsmaster, and checks that the result is complete and has exactly the requested version and metadata id. */

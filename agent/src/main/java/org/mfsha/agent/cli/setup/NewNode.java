@@ -1,6 +1,7 @@
 package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +14,9 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
  * Writes the configuration file and the key file of a new node, and holds the result. Either both files are written or
@@ -111,20 +113,15 @@ public record NewNode(Config config, String fingerprint) {
     }
 
     private static void writeAtomically(Path file, String text) throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(temporary, text);
+        Content content = Content.of(text, StandardCharsets.UTF_8);
         if (Files.exists(file)) {
-            DurableFile.install(temporary, file);
+            DurableFile.replace(file, DurableFile.DEFAULT_MODE, content);
             return;
         }
         try {
-            DurableFile.fsyncFile(temporary);
-            Files.createLink(file, temporary); // Unlike a move, this fails if the file was created in the meantime.
-            DurableFile.fsyncParent(file);
+            DurableFile.createAtomically(file, DurableFile.DEFAULT_MODE, content);
         } catch (FileAlreadyExistsException e) {
             throw new IOException(file + " was created concurrently by another process", e);
-        } finally {
-            Files.delete(temporary);
         }
     }
 

@@ -16,10 +16,10 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.ConfigStore;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.DurableFile;
 
 /** Derives the settings of a joining node from a join token and from this host's addresses, for {@code mfsha join}. */
 public final class NodeJoin {

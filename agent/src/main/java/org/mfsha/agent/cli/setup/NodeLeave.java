@@ -31,11 +31,12 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.InstanceLock;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
 
 /**
@@ -210,7 +211,8 @@ public final class NodeLeave {
             ownership.apply(Files.createDirectories(installation));
         }
         Path temporary = installation.resolve("mfsha.new");
-        Files.copy(metadata, temporary, StandardCopyOption.REPLACE_EXISTING, LinkOption.NOFOLLOW_LINKS);
+        Files.deleteIfExists(temporary);
+        DurableFile.createUnsynced(temporary, Files.getPosixFilePermissions(metadata), Content.of(metadata));
         ownership.apply(temporary);
         DurableFile.fsyncFile(temporary);
         archiveInstallation();
@@ -219,8 +221,7 @@ public final class NodeLeave {
         } catch (IOException e) {
             output.accept("WARNING: could not copy the data of the MooseFS charts: " + e.getMessage());
         }
-        Files.move(temporary, installation.resolve("metadata.mfs"), StandardCopyOption.ATOMIC_MOVE);
-        DurableFile.fsyncDirectory(installation);
+        DurableFile.install(temporary, installation.resolve("metadata.mfs"));
     }
 
     private void archiveInstallation() throws IOException {

@@ -1,23 +1,20 @@
 package org.mfsha.agent.cluster.crypto;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
  * Reads and writes the file that stores the {@link ClusterKey}. It consists of comment lines, the header
@@ -29,9 +26,6 @@ public final class KeyFile {
 
     /** The maximum size of a key file. */
     public static final int MAX_BYTES = 4096;
-
-    private static final Set<PosixFilePermission> OWNER_ONLY =
-            EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
     private KeyFile() {}
 
@@ -107,35 +101,22 @@ public final class KeyFile {
     /** Replaces the file atomically, so that a crash cannot leave the node without a key. */
     private static void replace(Path file, List<String> lines) throws KeyException {
         try {
-            Path real = file.toRealPath();
-            Path temporary = real.resolveSibling(real.getFileName() + ".new");
-            Files.deleteIfExists(temporary);
-            write(temporary, String.join("\n", lines) + "\n");
-            Files.move(temporary, real, StandardCopyOption.ATOMIC_MOVE);
-            fsyncParent(real);
+            DurableFile.replace(file.toRealPath(), DurableFile.OWNER_ONLY, content(String.join("\n", lines) + "\n"));
         } catch (IOException e) {
             throw new KeyException("could not replace " + file + ": " + e, e);
         }
     }
 
-    private static void fsyncParent(Path file) throws IOException {
-        try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
-            directory.force(true);
-        }
+    private static Content content(String lines) {
+        return Content.of(
+                "# Shared secret of an mfsha cluster. Keep it private, and copy it to every node with mode 0600.\n"
+                        + lines,
+                StandardCharsets.US_ASCII);
     }
 
     private static void write(Path file, String lines) throws KeyException {
-        String text =
-                "# Shared secret of an mfsha cluster. Keep it private, and copy it to every node with mode 0600.\n"
-                        + lines;
-        Set<StandardOpenOption> options = EnumSet.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        try (FileChannel channel = FileChannel.open(file, options, PosixFilePermissions.asFileAttribute(OWNER_ONLY))) {
-            ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
-            }
-            channel.force(true);
-            fsyncParent(file);
+        try {
+            DurableFile.create(file, DurableFile.OWNER_ONLY, content(lines));
         } catch (FileAlreadyExistsException e) {
             String remedy =
                     " and is not overwritten, because nodes that use the old key could no longer communicate with this one;"
@@ -160,7 +141,7 @@ public final class KeyFile {
 
     private static List<String> readLines(Path file) throws KeyException {
         try {
-            if (!OWNER_ONLY.containsAll(permissions(file))) {
+            if (!DurableFile.OWNER_ONLY.containsAll(permissions(file))) {
                 throw new KeyException(
                         "group or other users have access to key file " + file + "; run: chmod 600 " + file);
             }

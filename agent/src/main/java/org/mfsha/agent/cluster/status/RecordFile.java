@@ -6,13 +6,12 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.moosefs.files.DurableFile;
 import tools.jackson.core.JacksonException;
 import tools.jackson.jr.ob.JSON;
 
@@ -38,7 +37,7 @@ public final class RecordFile<R extends Record> {
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         if (!text.isEmpty() && !text.endsWith("\n")) {
             // Terminate a partial line left by a power failure, so that the next record is not appended to it.
-            Files.writeString(file, "\n", StandardOpenOption.APPEND);
+            DurableFile.append(file, new byte[] {'\n'});
         }
         return text.lines()
                 .filter(line -> !line.isBlank())
@@ -54,7 +53,7 @@ public final class RecordFile<R extends Record> {
      */
     public CompletableFuture<Void> append(R record) {
         try {
-            Files.writeString(file, toLine(record) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            DurableFile.append(file, (toLine(record) + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not append a " + type.getSimpleName() + " to " + file, e);
             return CompletableFuture.completedFuture(null);

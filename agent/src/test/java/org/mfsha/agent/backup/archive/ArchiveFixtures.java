@@ -11,11 +11,11 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.LineageText;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Creates small lineages, replicas and changelogs for tests. The entry with version V has the Unix timestamp

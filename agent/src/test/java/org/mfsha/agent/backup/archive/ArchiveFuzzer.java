@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.mfsha.agent.storage.DurableFile;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.linux.zstd.ZstdInput;
 import org.mfsha.linux.zstd.ZstdOutput;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Fuzzes the reading of an archive with one epoch. The input has four parts, separated by NUL: the name of the epoch's

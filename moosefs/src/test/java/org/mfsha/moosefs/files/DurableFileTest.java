@@ -1,22 +1,32 @@
-package org.mfsha.agent.storage;
+package org.mfsha.moosefs.files;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 final class DurableFileTest {
     private static final List<String> OLD = List.of("header", "value 1");
     private static final List<String> NEW = List.of("header", "value 2", "more");
+    private static final Content TEXT = Content.of("new", US_ASCII);
 
     @TempDir
     private Path directory;
@@ -101,6 +111,126 @@ final class DurableFileTest {
         assertThatThrownBy(() -> DurableFile.openForWriting(fifo))
                 .hasMessageStartingWith(fifo + ": not a regular file");
         assertThat(DurableFile.read(file())).contains(OLD);
+    }
+
+    /** The ways to put contents into a file that does not exist yet. */
+    enum Routine {
+        CREATE(DurableFile::create),
+        CREATE_UNSYNCED(DurableFile::createUnsynced),
+        CREATE_ATOMICALLY(DurableFile::createAtomically),
+        REPLACE(DurableFile::replace),
+        REPLACE_UNSYNCED((file, mode, content) -> DurableFile.replaceUnsynced(file, mode, content, _ -> {})),
+        REPLACE_WITH_BACKUP((file, _, content) -> DurableFile.replaceWithBackup(file, content));
+
+        @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
+        private final Call call;
+
+        Routine(Call call) {
+            this.call = call;
+        }
+
+        interface Call {
+            void write(Path file, Set<PosixFilePermission> mode, Content content) throws IOException;
+        }
+
+        void write(Path file, Content content) throws IOException {
+            call.write(file, DurableFile.OWNER_ONLY, content);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void secretIsNeverReadableByOthersAndContentMayCloseItsStream(Routine routine) throws IOException {
+        routine.write(file(), out -> {
+            assertThat(directory.toFile().listFiles())
+                    .singleElement()
+                    .satisfies(written -> assertThat(mode(written.toPath())).isEqualTo("rw-------"));
+            try (out) {
+                out.write('x');
+            }
+        });
+
+        assertThat(file()).hasContent("x");
+        assertThat(directory.toFile().list()).containsExactly("voter-state");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void failedContentLeavesNoFile(Routine routine) {
+        assertThatThrownBy(() -> routine.write(file(), Content.of("caf\u00e9", US_ASCII)))
+                .isInstanceOf(CharacterCodingException.class);
+
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = "CREATE.*")
+    void creationKeepsAnExistingFile(Routine routine) throws IOException {
+        Files.writeString(file(), "old");
+
+        assertThatThrownBy(() -> routine.write(file(), TEXT)).isInstanceOf(FileAlreadyExistsException.class);
+
+        assertThat(file()).hasContent("old");
+        assertThat(directory.toFile().list()).containsExactly("voter-state");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noRoutineFollowsASymbolicLinkAtTheTemporaryName(Routine routine) throws IOException {
+        Path victim = Files.writeString(directory.resolve("victim"), "precious");
+        Files.createSymbolicLink(directory.resolve("voter-state.new"), victim);
+
+        routine.write(file(), TEXT);
+
+        assertThat(victim).hasContent("precious");
+        assertThat(file()).hasContent("new");
+    }
+
+    @Test
+    void symbolicLinkIsNeitherAppendedToNorOpenedNorCopied() throws IOException {
+        Path victim = Files.writeString(directory.resolve("victim"), "precious");
+        Path link = Files.createSymbolicLink(directory.resolve("link"), victim);
+
+        assertThatThrownBy(() -> DurableFile.append(link, new byte[1])).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> DurableFile.openOrCreate(link)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> DurableFile.replaceWithBackup(link, TEXT)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> DurableFile.create(file(), DurableFile.DEFAULT_MODE, Content.of(link)))
+                .isInstanceOf(IOException.class);
+        assertThat(victim).hasContent("precious");
+    }
+
+    @Test
+    void replaceWithBackupPreservesModeAndOldContent() throws IOException {
+        Files.writeString(file(), "longer and older");
+        Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r-----"));
+
+        DurableFile.replaceWithBackup(file(), TEXT);
+
+        Path backup = directory.resolve("voter-state.old");
+        assertThat(file()).hasContent("new");
+        assertThat(backup).hasContent("longer and older");
+        assertThat(List.of(mode(file()), mode(backup))).containsOnly("rw-r-----");
+    }
+
+    @Tag("root")
+    @Test
+    void moveReplacesTargetOnAnotherFileSystem() throws Exception {
+        Path other = Files.createDirectory(directory.resolve("other"));
+        run("mount", "-t", "tmpfs", "-o", "size=64k", "other", other.toString());
+        try {
+            Path target = Files.writeString(other.resolve("target"), "old");
+
+            DurableFile.move(Files.writeString(file(), "new"), target);
+
+            assertThat(target).hasContent("new");
+            assertThat(file()).doesNotExist();
+        } finally {
+            run("umount", other.toString());
+        }
+    }
+
+    private static String mode(Path file) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
     }
 
     @Test
