@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ParsedEntryTest {
     @Test
@@ -21,6 +22,23 @@ class ParsedEntryTest {
     @Test
     void doesNotTreatBracketsInNameAsList() throws Exception {
         assertThat(parse("9: 5|MOVE(1,[1,2,3]):4").arguments()).containsExactly("1", "[1", "2", "3]");
+    }
+
+    @Test
+    void parsesEmptyArgumentListAndLargestNumber() throws Exception {
+        ParsedEntry entry = parse("9: 5|SESSION():9223372036854775807,0");
+        assertThat(entry.arguments()).isEmpty();
+        assertThat(entry.numericResults()).containsExactly(Long.MAX_VALUE, 0L);
+        assertThatThrownBy(() -> entry.number(0)).hasMessageContaining("has only 0 arguments");
+        assertThat(parse("9: 5|IDLE()").numericResults()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-1", "+1", "1a", "9223372036854775808", "18446744073709551617"})
+    void rejectsInvalidNumber(String number) throws Exception {
+        ParsedEntry entry = parse("9: 5|LENGTH(1," + number + "):1," + number);
+        assertThatThrownBy(() -> entry.number(1)).hasMessageContaining("invalid number");
+        assertThatThrownBy(entry::numericResults).hasMessageContaining("invalid number");
     }
 
     @Test
