@@ -1,7 +1,7 @@
 # Unit tests for alerts.yml. Run them with: promtool test rules alerts-test.yml
 rule_files:
 - alerts.yml
-evaluation_interval: 15s
+evaluation_interval: 10s
 tests:
 
 - name: no alert fires in a healthy cluster
@@ -13,17 +13,13 @@ tests:
     values: '1x60'
   - series: 'mfsha_leader{job="mfsha", instance="m2"}'
     values: '0x60'
-  - series: 'mfsha_hot_standby{job="mfsha", instance="m1"}'
-    values: '0x60'
-  - series: 'mfsha_hot_standby{job="mfsha", instance="m2"}'
-    values: '1x60'
   - series: 'mfsha_takeovers_total{job="mfsha", instance="m1", reason="lease-lost"}'
     values: '3x60'
   alert_rule_test:
   - { eval_time: 14m, alertname: MfshaNoLeader }
   - { eval_time: 14m, alertname: MfshaMultipleLeaders }
   - { eval_time: 14m, alertname: MfshaAllAgentsUnreachable }
-  - { eval_time: 14m, alertname: MfshaNoHotStandby }
+  - { eval_time: 14m, alertname: MfshaNoFailover }
   - { eval_time: 14m, alertname: MfshaUnplannedTakeover }
 
 - name: m1 fails, and m2 takes over within seconds and has no standby
@@ -35,14 +31,15 @@ tests:
     values: '1x8 _x52'
   - series: 'mfsha_leader{job="mfsha", instance="m2"}'
     values: '0x8 1x51'
-  - series: 'mfsha_hot_standby{job="mfsha", instance="m2"}'
-    values: '1x8 0x51'
+  - series: 'mfsha_problems{job="mfsha", instance="m2", id="no-hot-standby", severity="critical", impact="no-failover"}'
+    values: '0x8 1x51'
   - series: 'mfsha_takeovers_total{job="mfsha", instance="m2", reason="lease-lost"}'
     values: '0x8 1x51'
   - series: 'mfsha_peer_reachable{job="mfsha", instance="m2", peer="m1"}'
     values: '1x8 0x51'
   alert_rule_test:
   - { eval_time: 8m, alertname: MfshaNoLeader }
+  - { eval_time: 12m, alertname: MfshaNoFailover }
   - eval_time: 8m
     alertname: MfshaUnplannedTakeover
     exp_alerts:
@@ -58,11 +55,11 @@ tests:
         summary: "No other node can reach m1"
         command: "systemctl status mfsha"
   - eval_time: 14m
-    alertname: MfshaNoHotStandby
+    alertname: MfshaNoFailover
     exp_alerts:
-    - exp_labels: { severity: critical, job: mfsha }
+    - exp_labels: { severity: critical, job: mfsha, id: no-hot-standby }
       exp_annotations:
-        summary: "There is no hot standby; if the leader fails now, no node can take over"
+        summary: "The service may not survive the next failure (no-hot-standby)"
         command: "mfsha status"
 
 - name: two of three nodes fail
@@ -79,6 +76,36 @@ tests:
       exp_annotations:
         summary: "No MooseFS master is serving; clients are blocked"
         command: "mfsha status"
+
+- name: a cluster waits for the adoption of a running mfsmaster
+  interval: 10s
+  input_series:
+  - series: 'mfsha_leader{job="mfsha", instance="m1"}'
+    values: '0x30'
+  - series: 'mfsha_epoch{job="mfsha", instance="m1"}'
+    values: '0x30'
+  alert_rule_test:
+  - { eval_time: 4m, alertname: MfshaNoLeader }
+
+- name: all agents of one of two clusters become unreachable after a minute
+  interval: 10s
+  input_series:
+  - series: 'up{job="mfsha", instance="m1"}'
+    values: '1x5 0x20'
+  - series: 'mfsha_info{job="mfsha", instance="m1"}'
+    values: '1x5 stale'
+  - series: 'mfsha_info{job="second", instance="n1"}'
+    values: '1x25'
+  - series: 'up{job="unrelated", instance="x"}'
+    values: '0x25'
+  alert_rule_test:
+  - eval_time: 1m30s
+    alertname: MfshaAllAgentsUnreachable
+    exp_alerts:
+    - exp_labels: { severity: critical, job: mfsha }
+      exp_annotations:
+        summary: "Prometheus cannot reach any mfsha agent"
+        command: "systemctl status mfsha"
 
 - name: the standby has a clock offset
   interval: 15s

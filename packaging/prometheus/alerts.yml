@@ -2,24 +2,42 @@
 #
 #   scrape_configs:
 #   - job_name: mfsha
+#     scrape_interval: 10s
+#     scrape_timeout: 5s
 #     static_configs:
 #     - targets: [10.77.0.11:9431, 10.77.0.12:9431, 10.77.0.21:9431]
+#
+# With these intervals, an outage raises a critical alert within 45 s of its detection: 15 s for the scrape, 10 s until
+# the next evaluation, and 20 s in which the alert is pending. A switchover is too short for that.
+#
+# The agents label each problem with its severity and impact; see docs/reference/problems.md.
 #
 # The annotation `command` fixes the problem or shows details. Run it as root on the node that the alert names, or on
 # any node if it names none.
 groups:
 - name: mfsha
+  interval: 10s
   rules:
 
   # ---------------------------------------------------------------- critical: clients are blocked or at risk
 
   - alert: MfshaNoLeader
-    expr: max by (job) (mfsha_leader) == 0
-    for: 15s
+    # Before the first election, an mfsmaster that waits for its adoption may be serving.
+    expr: max by (job) (mfsha_leader) == 0 unless max by (job) (max_over_time(mfsha_epoch[1d])) == 0
+    for: 20s
     labels:
       severity: critical
     annotations:
       summary: "No MooseFS master is serving; clients are blocked"
+      command: "mfsha status"
+
+  - alert: MfshaOutage
+    expr: max by (job, id) (mfsha_problems{severity="critical", impact="outage"}) > 0
+    for: 20s
+    labels:
+      severity: critical
+    annotations:
+      summary: "Clients are not served ({{ $labels.id }})"
       command: "mfsha status"
 
   - alert: MfshaMultipleLeaders
@@ -32,21 +50,23 @@ groups:
       command: "mfsha status"
 
   - alert: MfshaAllAgentsUnreachable
-    expr: absent(mfsha_info)
-    for: 1m
+    # The first part finds a cluster even if the agents of another one are reachable.
+    expr: (max by (job) (up) == 0 and on (job) last_over_time(mfsha_info[1d])) or on () absent(mfsha_info)
+    for: 20s
     labels:
       severity: critical
     annotations:
       summary: "Prometheus cannot reach any mfsha agent"
       command: "systemctl status mfsha"
 
-  - alert: MfshaNoHotStandby
-    expr: max by (job) (mfsha_hot_standby) == 0
+  - alert: MfshaNoFailover
+    # Long enough for a reboot. Increase it if a node takes longer to restart and to load the metadata.
+    expr: max by (job, id) (mfsha_problems{severity="critical", impact="no-failover"}) > 0
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "There is no hot standby; if the leader fails now, no node can take over"
+      summary: "The service may not survive the next failure ({{ $labels.id }})"
       command: "mfsha status"
 
   - alert: MfshaAgentStuck
@@ -58,14 +78,14 @@ groups:
       summary: "The core thread of the agent on {{ $labels.instance }} is stalled; its disk may be unresponsive"
       command: "systemctl restart mfsha"
 
-  - alert: MfshaReplicaMismatch
-    expr: mfsha_verify_result{result="different"} == 1
-    for: 1m
+  - alert: MfshaDataAtRisk
+    expr: max by (job, instance, id) (mfsha_problems{severity="critical", impact="data-at-risk"}) > 0
+    for: 20s
     labels:
       severity: critical
     annotations:
-      summary: "The metadata on {{ $labels.instance }} differed from the leader's; a disk or memory may be faulty"
-      command: "mfsha history"
+      summary: "{{ $labels.instance }} reports that data is at risk ({{ $labels.id }})"
+      command: "mfsha status"
 
   # ---------------------------------------------------------------- warning: investigate within a day
 
@@ -112,7 +132,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "There is no synchronous standby; acknowledged changes can be lost if the leader's host fails, or clients are blocked (SYNCHRONOUS = strict)"
+      summary: "There is no synchronous standby; acknowledged changes can be lost if the leader's host fails"
       command: "mfsha status"
 
   - alert: MfshaOftenUnprotected
@@ -125,7 +145,7 @@ groups:
       command: "mfsha status"
 
   - alert: MfshaNodeDegraded
-    expr: mfsha_degraded == 1
+    expr: mfsha_degraded{severity!="critical"} == 1
     for: 5m
     labels:
       severity: warning
@@ -162,7 +182,8 @@ groups:
       command: "mfsha resume"
 
   - alert: MfshaProblem
-    expr: mfsha_problems > 0
+    # Agents of release 0.1.0 have no severity label.
+    expr: max by (job, instance, id) (mfsha_problems{severity!="critical"}) > 0
     for: 30m
     labels:
       severity: warning

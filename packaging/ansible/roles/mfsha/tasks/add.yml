@@ -9,7 +9,7 @@
     argv: "{{ ['mfsha', 'member', 'add'] + mfsha_member_arguments }}"
   delegate_to: "{{ mfsha_source.host }}"
   register: mfsha_member_add
-  until: "'no heartbeat received' not in mfsha_member_add.stderr"
+  until: "'[no-heartbeat]' not in mfsha_member_add.stderr"
   retries: "{{ mfsha_timeout_seconds | int // 2 + 1 }}"
   delay: 2
   changed_when: true

@@ -13,7 +13,7 @@
 - name: Refuse a manual change that a rolling restart cannot apply
   ansible.builtin.command: mfsha reload
   register: mfsha_reload
-  changed_when: mfsha_reload.rc == 0 and not mfsha_reload.stdout.startswith('no settings have changed')
+  changed_when: mfsha_reload.rc == 0 and mfsha_reload.stdout is not search(mfsha_unchanged)
   failed_when: mfsha_reload.stderr is search(mfsha_unsafe_change)
   when: not ansible_check_mode
 
@@ -34,10 +34,10 @@
 - name: Reload the settings
   ansible.builtin.command: mfsha reload
   register: mfsha_reload
-  changed_when: mfsha_reload.rc == 0 and not mfsha_reload.stdout.startswith('no settings have changed')
+  changed_when: mfsha_reload.rc == 0 and mfsha_reload.stdout is not search(mfsha_unchanged)
   failed_when:
     - mfsha_reload.rc != 0
-    - "'restart the agent on this node' not in mfsha_reload.stderr or mfsha_reload.stderr is search(mfsha_unsafe_change)"
+    - mfsha_reload.stderr is not search(mfsha_restart_required) or mfsha_reload.stderr is search(mfsha_unsafe_change)
   when: not ansible_check_mode
 
 - name: Restart the agent if a setting requires it or if it runs an old version

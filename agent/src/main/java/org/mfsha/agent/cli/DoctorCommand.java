@@ -62,7 +62,6 @@ final class DoctorCommand implements Callable<Integer> {
             ClusterChecks clusterChecks =
                     ClusterChecks.of(new ControlClient(config.local().controlSocket(), TIMEOUT));
             List<Check> checks = new ArrayList<>(clusterChecks.checks(config.cluster(), hasRunBefore));
-            // Host checks come first, because the agent reports some of the same problems again.
             checks.addAll(0, HostChecks.of(config, clusterChecks.agentState(hasRunBefore)));
             return checks;
         } catch (ConfigException e) {

@@ -135,7 +135,7 @@ final class LeaveCommand implements Callable<Integer> {
     /** Returns the status, or empty if the agent is not running. */
     private Optional<Status> status() throws CommandException {
         try {
-            return Optional.of(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT));
+            return Optional.of(agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT));
         } catch (CommandException e) {
             if (e.exitStatus() != ExitStatus.UNREACHABLE) {
                 throw e;

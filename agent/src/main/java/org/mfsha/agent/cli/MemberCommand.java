@@ -52,7 +52,7 @@ final class MemberCommand {
 
         @Override
         public Integer call() throws CommandException {
-            Status status = agent.request(Api.STATUS, Api.EMPTY, Duration.ofSeconds(10));
+            Status status = agent.request(Api.STATUS, Api.THIS_RELEASE, Duration.ofSeconds(10));
             Map<String, List<String>> addresses = new HashMap<>();
             try {
                 ConfigReader.nodes(new ConfigReader().readExplicitSettings(agent.configFile()))

@@ -28,7 +28,7 @@ final class ReinitCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         dataLoss.confirm(
                 agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT),
-                agent.request(Api.STATUS, Api.EMPTY, TIMEOUT).node());
+                agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT).node());
         agent.executeWithProgress(spec.commandLine().getOut(), Api.REINIT, new Api.Reinit(false), TIMEOUT);
         return ExitStatus.OK;
     }

@@ -61,7 +61,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Api.STATUS, Api.EMPTY, TIMEOUT);
+        return agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT);
     }
 
     private int watch(PrintWriter out, Optional<Terminal> terminal, AnsiStyle style) throws InterruptedException {

@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -68,7 +69,8 @@ public final class StatusText {
             lines.add("");
             lines.add(style.title("Problems:"));
             for (Problem problem : status.problems()) {
-                lines.add("  - [" + problem.id().label() + "] " + problem.message());
+                String mark = problem.id().severity() == Severity.CRITICAL ? style.error("CRITICAL") + " " : "";
+                lines.add("  - " + mark + "[" + problem.id().label() + "] " + problem.message());
             }
         }
         return lines;

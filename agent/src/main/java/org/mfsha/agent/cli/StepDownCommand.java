@@ -112,7 +112,7 @@ final class StepDownCommand implements Callable<Integer> {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Api.STATUS, Api.EMPTY, STATUS_TIMEOUT);
+        return agent.request(Api.STATUS, Api.THIS_RELEASE, STATUS_TIMEOUT);
     }
 
     /**

@@ -63,7 +63,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     public Integer call() throws CommandException {
         configuredPaths.add(agent.configFile().toString());
         add("versions", SupportBundleCommand::versions);
-        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT)));
+        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT)));
         add("history", this::history);
         add("doctor", this::doctor);
         add("mfsha.cfg", this::configuration);
@@ -112,7 +112,8 @@ final class SupportBundleCommand implements Callable<Integer> {
     /** Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask. */
     private String doctor() {
         return DoctorReport.of(DoctorCommand.checks(agent.configFile())).findings().stream()
-                .map((Finding finding) -> finding.severity() + " " + finding.summary())
+                .map((Finding finding) ->
+                        finding.severity() + " [" + finding.id().label() + "] " + finding.summary())
                 .collect(Collectors.joining("\n"));
     }
 

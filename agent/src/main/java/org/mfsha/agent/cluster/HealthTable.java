@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
@@ -69,8 +69,8 @@ public final class HealthTable {
     public List<Degradation> degradationsOf(String node) {
         return current().values().stream()
                 .flatMap(report -> report.degradations().stream())
-                .filter(degradation -> degradation.node().equals(node)
-                        && ProblemId.degradations().contains(degradation.cause()))
+                .filter(degradation ->
+                        degradation.node().equals(node) && degradation.cause().scope() == Scope.DEGRADATION)
                 .toList();
     }
 

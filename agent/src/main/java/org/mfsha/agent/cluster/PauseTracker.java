@@ -8,6 +8,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
@@ -62,14 +64,28 @@ public final class PauseTracker {
 
     /** Returns the state of the pause for the cluster status. */
     public Optional<PauseStatus> status() {
-        return mostAuthoritative()
-                .map(notice -> new PauseStatus(
-                        notice.leader().name(),
-                        notice.phase(),
-                        Instant.ofEpochSecond(System.currentTimeMillis() / 1_000 + notice.remainingMillis() / 1_000),
-                        notice.remainingMillis(),
-                        notice.note(),
-                        problem(notice)));
+        return mostAuthoritative().map(PauseTracker::status);
+    }
+
+    /** Returns the failure that is not handled because of the pause. A failed mfsmaster is an outage. */
+    public Optional<Problem> problem() {
+        return mostAuthoritative().flatMap(notice -> {
+            PauseStatus pause = status(notice);
+            ProblemId id =
+                    notice.problem().isEmpty() ? ProblemId.FAILURE_DURING_PAUSE : ProblemId.MASTER_FAILED_DURING_PAUSE;
+            return pause.problem()
+                    .map(text -> id.problem("the cluster is paused " + pause.formatExpiry() + ", and " + text));
+        });
+    }
+
+    private static PauseStatus status(PauseNotice notice) {
+        return new PauseStatus(
+                notice.leader().name(),
+                notice.phase(),
+                Instant.ofEpochSecond(System.currentTimeMillis() / 1_000 + notice.remainingMillis() / 1_000),
+                notice.remainingMillis(),
+                notice.note(),
+                problem(notice));
     }
 
     private static Optional<String> problem(PauseNotice notice) {

@@ -84,7 +84,7 @@ public final class ConfigReader {
                 .map(key -> settings.problem(
                         key,
                         key + " has changed, but it cannot be changed while the agent is running",
-                        "restart the agent on this node, or revert the change"))
+                        "restart the agent on this node, or revert the change" + ResultId.RESTART_REQUIRED.tag(key)))
                 .toList());
         MasterPorts ports = running.master().ports();
         if (!reloaded.master().ports().equals(ports)) {
@@ -92,7 +92,8 @@ public final class ConfigReader {
                     Key.MASTER_CFG,
                     "the ports in " + reloaded.master().cfg()
                             + " have changed, but they cannot be changed while the agent is running",
-                    "revert the change (" + ports + "), or see " + Guide.OPERATIONS.section("Use other ports")));
+                    "revert the change (" + ports + "), or see " + Guide.OPERATIONS.section("Use other ports")
+                            + ResultId.PORTS_CHANGED.tag()));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

@@ -78,7 +78,7 @@ public final class OutdatedFilesMonitor implements AutoCloseable {
             problem = Optional.empty();
         } catch (IOException | UncheckedIOException e) {
             if (++failures >= EXIT_CHECKS) {
-                problem = Optional.of(ProblemId.ARCHIVE_FAILED.problem("backup jobs may copy outdated metadata from "
+                problem = Optional.of(ProblemId.OUTDATED_FILES.problem("backup jobs may copy outdated metadata from "
                         + installation.directory() + ", which could not be taken out of use: " + Failures.message(e)));
             }
         }

@@ -10,12 +10,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.Check;
+import org.mfsha.agent.admin.doctor.ConfigurationCheck;
 import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
+import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -102,19 +105,22 @@ final class ProblemCollector {
                             peer
                                     + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
         }
-        warnings.get().forEach(warning -> problems.add(ProblemId.AGENT_CONFIG_PROBLEM.problem(warning.toString())));
+        warnings.get()
+                .forEach(warning ->
+                        problems.add(ConfigurationCheck.finding(warning).toProblem()));
         if (config.cluster().self().kind().hasReplica()) {
             Check masterConfig = MasterConfigCheck.of(
                     config.master(), config.cluster().self().masterAddress());
-            addFindings(ProblemId.MASTER_CONFIG_PROBLEM, masterConfig, problems);
-            addFindings(ProblemId.EMERGENCY_METADATA, emergencySaves.get(), problems);
+            masterConfig.findings().forEach(finding -> problems.add(finding.toProblem()));
+            emergencySaves.get().findings().forEach(finding -> problems.add(finding.toProblem()));
         }
+        Optional<String> leader = StatusCollector.leader(nodes);
         for (NodeStatus node : nodes) {
-            addNodeProblems(node, problems);
+            addNodeProblems(node, leader.equals(Optional.of(node.name())), problems);
         }
-        VersionsCheck.of(StatusCollector.leader(nodes), nodes, Map.of())
+        VersionsCheck.of(leader, nodes, Map.of())
                 .nextStep()
-                .map(finding -> new Problem(ProblemId.MOOSEFS_UPGRADE, finding.toMessage()))
+                .map(Finding::toProblem)
                 .ifPresent(problems::add);
         if (nodes.stream().noneMatch(NodeStatus::hot) && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
             problems.add(
@@ -142,10 +148,6 @@ final class ProblemCollector {
                                 + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch()
                                 + "` for details")));
         return List.copyOf(problems);
-    }
-
-    private static void addFindings(ProblemId id, Check check, List<Problem> problems) {
-        check.findings().forEach(finding -> problems.add(new Problem(id, finding.toMessage())));
     }
 
     /** Returns a problem for each peer whose messages were rejected in the last minute. */
@@ -178,7 +180,7 @@ final class ProblemCollector {
                         + " so far): restrict access to AGENT_PORT to the cluster nodes");
     }
 
-    private static void addNodeProblems(NodeStatus node, List<Problem> problems) {
+    private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
         if (!node.reachable()) {
             problems.add(
                     new Problem(
@@ -194,7 +196,10 @@ final class ProblemCollector {
                             + " see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
         for (Degradation degradation : node.degradations()) {
-            problems.add(new Problem(degradation.cause(), node.name() + " is degraded: " + degradation.message()));
+            // A replaced leader keeps this cause, which agents of 0.1.0 rely on, although it no longer affects clients.
+            boolean replaced = degradation.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE && !isLeader;
+            ProblemId id = replaced ? ProblemId.LEADER_REPLACED : degradation.cause();
+            problems.add(id.problem(node.name() + " is degraded: " + degradation.message()));
         }
         node.notReadyReason()
                 .filter(_ -> node.reachable())
@@ -216,14 +221,19 @@ final class ProblemCollector {
                 .collect(Collectors.joining());
     }
 
+    record NoLeader(NoLeaderId id, String reason) {}
+
     /** Returns the reason why the cluster has no leader. */
-    static String noLeaderReason(ClusterConfig cluster, List<NodeStatus> nodes, Optional<PauseStatus> pause) {
+    static NoLeader noLeader(ClusterConfig cluster, List<NodeStatus> nodes, Optional<PauseStatus> pause) {
         if (nodes.stream().anyMatch(node -> node.role() == Role.SUPERSEDED)) {
-            return "this cluster was superseded by `mfsha force-new-cluster` on another node";
+            return new NoLeader(
+                    NoLeaderId.SUPERSEDED, "this cluster was superseded by `mfsha force-new-cluster` on another node");
         }
         if (pause.isPresent()) {
-            return "the cluster is paused " + pause.get().formatExpiry()
-                    + ": no node takes over until the pause expires or `mfsha resume` is run";
+            return new NoLeader(
+                    NoLeaderId.PAUSED,
+                    "the cluster is paused " + pause.get().formatExpiry()
+                            + ": no node takes over until the pause expires or `mfsha resume` is run");
         }
         List<String> missing = nodes.stream()
                 .filter(node -> !node.reachable())
@@ -232,24 +242,32 @@ final class ProblemCollector {
                 .toList();
         if (cluster.isExternal()) {
             return nodes.stream().noneMatch(NodeStatus::hot)
-                    ? "no node is ready to become the leader"
-                    : "the external failover manager has not promoted any reachable node: check its log, and run `mfsha external-check` on each node";
+                    ? new NoLeader(NoLeaderId.NO_NODE_READY, "no node is ready to become the leader")
+                    : new NoLeader(
+                            NoLeaderId.NOT_PROMOTED,
+                            "the external failover manager has not promoted any reachable node: check its log, and run"
+                                    + " `mfsha external-check` on each node");
         }
         int voters = cluster.voters().size();
         int present = voters - missing.size();
         if (present < cluster.quorumSize()) {
-            return "only " + present + " of " + voters + " nodes are reachable, but a quorum requires "
-                    + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing);
+            return new NoLeader(
+                    NoLeaderId.NO_QUORUM,
+                    "only " + present + " of " + voters + " nodes are reachable, but a quorum requires "
+                            + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing));
         }
         boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0)
                 && nodes.stream().flatMap(node -> node.position().stream()).allMatch(position -> position.epoch() == 0);
         if (firstStart && !missing.isEmpty()) {
-            return "the first election requires all nodes; unreachable: " + String.join(", ", missing);
+            return new NoLeader(
+                    NoLeaderId.FIRST_ELECTION,
+                    "the first election requires all nodes; unreachable: " + String.join(", ", missing));
         }
         if (nodes.stream().noneMatch(ProblemCollector::mayWin)) {
-            return "no node is ready to become the leader" + maintenanceHints(nodes);
+            return new NoLeader(
+                    NoLeaderId.NO_NODE_READY, "no node is ready to become the leader" + maintenanceHints(nodes));
         }
-        return "an election is in progress";
+        return new NoLeader(NoLeaderId.ELECTION, "an election is in progress");
     }
 
     /** A node that lacks entries keeps campaigning, in case a node that has them returns. */

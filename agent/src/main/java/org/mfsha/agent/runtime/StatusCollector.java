@@ -25,10 +25,12 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
@@ -89,12 +91,14 @@ final class StatusCollector {
         Optional<String> virtualIpHolder = virtualIpHolder(local);
         Optional<PauseStatus> pause = pauses.status();
         Optional<SynchronousStatus> synchronous = synchronous(leader);
+        Optional<NoLeader> noLeader = leader.isPresent()
+                ? Optional.empty()
+                : Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause));
         return new Status(
                 members.cluster().self().name(),
                 leader,
-                leader.isPresent()
-                        ? Optional.empty()
-                        : Optional.of(ProblemCollector.noLeaderReason(members.cluster(), nodes, pause)),
+                noLeader.map(NoLeader::reason),
+                noLeader.map(NoLeader::id),
                 Math.max(current.leaderEpoch(), current.voterState().accepted().epoch()),
                 local.leaseMillis(),
                 members.config()
@@ -159,10 +163,7 @@ final class StatusCollector {
         List<String> mismatchedPeers =
                 peers.mismatchedPeers().stream().map(NodeId::name).toList();
         List<Problem> all = new ArrayList<>();
-        pause.flatMap(PauseStatus::problem)
-                .map(problem -> "the cluster is paused " + pause.get().formatExpiry() + ", and " + problem)
-                .map(ProblemId.FAILURE_DURING_PAUSE::problem)
-                .ifPresent(all::add);
+        pauses.problem().ifPresent(all::add);
         all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
@@ -178,6 +179,7 @@ final class StatusCollector {
                     .forEach(found -> all.add(found.cause().problem(found.message())));
         });
         all.addAll(localProblems.get());
+        all.sort(Comparator.comparing(problem -> problem.id().impact()));
         return all;
     }
 
@@ -190,7 +192,7 @@ final class StatusCollector {
         return found.cause() == ProblemId.NODE_UNREACHABLE
                 ? Stream.of(reporter, found.node())
                         .allMatch(node -> isSelf(node) || peers.isSteadilyReachable(new NodeId(node)))
-                : found.cause().concernsAllNodes();
+                : found.cause().scope() == Scope.SHARED;
     }
 
     private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {

@@ -333,7 +333,7 @@ public final class ActiveMaster implements AutoCloseable {
     /** Returns the current problems that need an operator's attention. */
     public List<Problem> problems() {
         return Stream.of(
-                        retries.problems().stream().map(ProblemId.LEADER_TASK_FAILED::problem),
+                        retries.problems().stream(),
                         recovery.problems().stream(),
                         leaderLog.problem().stream().map(ProblemId.LEADER_LOG_INCOMPLETE::problem),
                         reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),

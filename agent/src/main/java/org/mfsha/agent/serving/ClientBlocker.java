@@ -1,7 +1,6 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
-import java.time.Duration;
 
 /**
  * Blocks all clients during a switchover, and unblocks them if the switchover is cancelled. Unblocking is retried until
@@ -34,7 +33,7 @@ final class ClientBlocker {
         synchronized (this) {
             blocked = false;
         }
-        retries.runAfter(Duration.ZERO, "could not unblock the clients", this::unblockUnlessBlockedAgain);
+        retries.unblockClients("could not unblock the clients", this::unblockUnlessBlockedAgain);
     }
 
     /** Unblocks the clients, unless a later switchover has blocked them again and depends on that. */

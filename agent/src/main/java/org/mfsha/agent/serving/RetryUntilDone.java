@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 
@@ -22,7 +25,7 @@ final class RetryUntilDone {
     private static final long RETRY_MILLIS = 200;
 
     private final CountDownLatch stopped;
-    private final Map<String, String> failures = new ConcurrentHashMap<>();
+    private final Map<String, Problem> failures = new ConcurrentHashMap<>();
 
     /** A single attempt at an operation. */
     interface Attempt {
@@ -41,26 +44,39 @@ final class RetryUntilDone {
      * @param problem describes the problem while the operation fails; a clause without final punctuation
      */
     void run(String problem, Attempt attempt) throws InterruptedException {
+        run(ProblemId.LEADER_TASK_FAILED, problem, attempt);
+    }
+
+    private void run(ProblemId id, String problem, Attempt attempt) throws InterruptedException {
         for (long wait = 0; !stopped.await(wait, TimeUnit.MILLISECONDS); wait = RETRY_MILLIS) {
             try {
                 attempt.run();
                 failures.remove(problem);
                 return;
             } catch (IOException | RuntimeException e) {
-                String reason = Failures.message(e);
-                if (!reason.equals(failures.put(problem, reason))) {
+                Problem failure = id.problem(problem + ": " + Failures.message(e) + "; retrying");
+                if (!failure.equals(failures.put(problem, failure))) {
                     LOG.log(Level.ERROR, problem + "; retrying", e);
                 }
             }
         }
     }
 
-    /** Like {@link #run}, but in the background and after a delay. */
+    /** Like {@link #run(String, Attempt)}, but in the background and after a delay. */
     void runAfter(Duration delay, String problem, Attempt attempt) {
+        start(delay, ProblemId.LEADER_TASK_FAILED, problem, attempt);
+    }
+
+    /** Runs an operation in the background that clients wait for, so that its failure is an outage. */
+    void unblockClients(String problem, Attempt attempt) {
+        start(Duration.ZERO, ProblemId.CLIENTS_BLOCKED, problem, attempt);
+    }
+
+    private void start(Duration delay, ProblemId id, String problem, Attempt attempt) {
         Workers.startVirtual("retry", () -> {
             try {
                 if (!stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
-                    run(problem, attempt);
+                    run(id, problem, attempt);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -68,11 +84,10 @@ final class RetryUntilDone {
         });
     }
 
-    /** Returns a message for each operation that is currently failing. */
-    List<String> problems() {
-        return failures.entrySet().stream()
-                .map(entry -> entry.getKey() + ": " + entry.getValue() + "; retrying")
-                .sorted()
+    /** Returns a problem for each operation that is currently failing. */
+    List<Problem> problems() {
+        return failures.values().stream()
+                .sorted(Comparator.comparing(Problem::message))
                 .toList();
     }
 }

@@ -94,10 +94,8 @@ final class SyncController {
                 blockReplies();
             } else {
                 repliesBlockedFrom = OptionalLong.empty();
-                retries.runAfter(
-                        Duration.ZERO,
-                        "could not remove the firewall rule that drops replies to clients",
-                        this::unblockReplies);
+                retries.unblockClients(
+                        "could not remove the firewall rule that drops replies to clients", this::unblockReplies);
             }
             if (syncReplication.isEmpty() && mode != SynchronousStandbys.Mode.OFF && closed.getCount() > 0) {
                 syncReplication = Optional.of(starter.start(mode, repliesBlockedFrom));
@@ -192,8 +190,10 @@ final class SyncController {
     }
 
     List<Problem> problems() {
+        ProblemId failure =
+                syncMode == SynchronousStandbys.Mode.STRICT ? ProblemId.CLIENTS_BLOCKED : ProblemId.SYNCHRONOUS_FAILED;
         return Stream.concat(
-                        syncProblem.stream().map(ProblemId.SYNCHRONOUS_FAILED::problem),
+                        syncProblem.stream().map(failure::problem),
                         syncReplication.flatMap(SyncReplication::problem).stream()
                                 .map(ProblemId.CLIENTS_BLOCKED::problem))
                 .toList();

@@ -5,17 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.FindingExamples;
-import org.mfsha.agent.admin.doctor.Severity;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.admin.hooks.HookVariable;
 import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.cli.manual.CommandsPage;
 import org.mfsha.agent.cli.manual.ConfigPage;
 import org.mfsha.agent.cli.manual.Page;
+import org.mfsha.agent.cluster.status.Severity;
 
 /** Generates docs/reference/manual.md from the program and checks that the committed file is up to date. */
 final class ReferenceTest {
@@ -60,18 +59,21 @@ final class ReferenceTest {
         Metrics.ALL.forEach(metric -> page.item(metric.name(), metric.kind() + ". " + metric.help()));
 
         page.section("Doctor findings")
-                .paragraph(
-                        "This section lists the findings of `mfsha doctor`, each with its impact and remedy. Names, addresses and sizes are examples."
-                                + " The command also reports errors in `mfsha.cfg` and the problems that `mfsha status` lists.");
+                .paragraph("Only `mfsha doctor` reports these findings, in addition to the [problems](problems.md)."
+                        + " Names, addresses and sizes are examples.");
         for (Severity severity : Severity.values()) {
             page.subsection(severity.toString());
-            FindingExamples.sortedBySeverity().stream()
+            FindingExamples.ofDoctor().stream()
                     .filter(finding -> finding.severity() == severity)
                     .forEach(finding -> page.item(
-                            finding.summary(),
-                            Stream.of(finding.detail().lines().findFirst().orElse(""), finding.remedy())
-                                    .filter(part -> !part.isEmpty())
-                                    .collect(Collectors.joining("; "))));
+                            finding.id().label(),
+                            new Finding(
+                                            finding.id(),
+                                            severity,
+                                            finding.summary(),
+                                            finding.detail().lines().findFirst().orElse(""),
+                                            finding.remedy())
+                                    .toMessage()));
         }
         return """
                 # Reference

@@ -7,6 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.status.PauseStatus;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
@@ -72,6 +74,7 @@ final class PauseTrackerTest {
         tracker.accept(A, notice(PauseView.Phase.PAUSED, true, "mfsmaster is gone: signal 9"));
 
         assertThat(problem().orElseThrow()).contains("a reports: mfsmaster is gone", "`mfsha resume`");
+        assertThat(tracker.problem()).map(Problem::id).contains(ProblemId.MASTER_FAILED_DURING_PAUSE);
     }
 
     @Test
@@ -79,5 +82,6 @@ final class PauseTrackerTest {
         tracker.accept(A, notice(PauseView.Phase.PAUSED, false, ""));
 
         assertThat(problem().orElseThrow()).contains("a cannot reach a quorum");
+        assertThat(tracker.problem()).map(Problem::id).contains(ProblemId.FAILURE_DURING_PAUSE);
     }
 }

@@ -29,8 +29,12 @@ import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DecryptResult;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.InSyncFile;
@@ -113,6 +117,28 @@ final class CompatibilityTest {
 
         assertContains(RecordJson.toJsonValue(RecordJson.read(Status.class, status)), status);
         assertContains(RecordJson.toJsonValue(RecordJson.readList(TakeoverRecord.class, history)), history);
+    }
+
+    @Test
+    void statusForOldCommandsHasExactlyTheProblemIdsThatTheyKnow() throws IOException {
+        List<Problem> all = Stream.of(ProblemId.values())
+                .filter(id -> id.scope() != Scope.DOCTOR)
+                .map(id -> id.problem(""))
+                .toList();
+
+        assertThat(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), all)
+                        .forFirstRelease()
+                        .problems())
+                .hasSameSizeAs(all)
+                .map(problem -> problem.id().label())
+                .hasSameElementsAs(Files.readAllLines(release.resolve("problem-ids.txt")));
+    }
+
+    @Test
+    void readsProblemWithoutSeverity() {
+        Problem problem = RecordJson.read(Problem.class, Map.of("id", "clients-blocked", "message", ""));
+
+        assertThat(RecordJson.toMap(problem)).containsEntry("severity", "critical");
     }
 
     /** Asserts that two JSON values are equal, except that the current one may have additional members. */

@@ -137,7 +137,8 @@ final class ConfigReaderTest {
                                 .extracting(ConfigProblem::line)
                                 .containsExactlyInAnyOrder(4, 6, 7))
                 .hasMessageContaining(
-                        "LEASE_MILLIS has changed, but it cannot be changed while the agent is running; restart");
+                        "LEASE_MILLIS has changed, but it cannot be changed while the agent is running; restart")
+                .hasMessageContaining("[restart-required:LEASE_MILLIS]");
     }
 
     @Test
@@ -153,7 +154,8 @@ final class ConfigReaderTest {
         assertThatThrownBy(() -> new ConfigReader(host).reload(running))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(
-                        "the ports in " + cfg + " have changed, but they cannot be changed while the agent is running");
+                        "the ports in " + cfg + " have changed, but they cannot be changed while the agent is running")
+                .hasMessageContaining("[ports-changed]");
 
         Files.writeString(cfg, "MATOCL_LISTEN_PORT = mfscl\n");
         assertThat(problems(text))

@@ -28,6 +28,7 @@ import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -42,6 +43,7 @@ import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.TestConfig;
+import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 
@@ -159,6 +161,30 @@ final class ProblemCollectorTest {
                 .containsExactly(ProblemId.SLOW_DISK.problem("w is degraded: its disk is slow"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"LEADER, VIRTUAL_IP_UNREACHABLE", "STANDBY, LEADER_REPLACED"})
+    void unreachableVirtualIpIsAnOutageOnlyOnTheLeader(Role role, ProblemId expected) {
+        var node = new NodeStatus(
+                "a",
+                "candidate",
+                role,
+                true,
+                true,
+                Optional.empty(),
+                1,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(new Degradation("a", ProblemId.VIRTUAL_IP_UNREACHABLE, "")),
+                Optional.empty());
+
+        assertThat(problems.list(List.of(node), List.of(), Optional.empty()))
+                .map(Problem::id)
+                .containsExactly(expected);
+    }
+
     @Test
     void reportsLagOfStandbyThatIsFarBehind() {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
@@ -215,13 +241,16 @@ final class ProblemCollectorTest {
         var warned = new ProblemCollector(() -> config, transport::health, directory);
 
         assertThat(warned.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
-                .containsExactly(ProblemId.AGENT_CONFIG_PROBLEM.problem(WARNING.toString()));
+                .containsExactly(ProblemId.AGENT_CONFIG_ERROR.problem(WARNING.toString()));
     }
 
     @Test
     void noLeaderReasonReportsMissingQuorum() throws UnknownHostException {
-        assertThat(ProblemCollector.noLeaderReason(
+        assertThat(ProblemCollector.noLeader(
                         cluster(), List.of(standby("a"), unreachable("b"), unreachable("c")), Optional.empty()))
+                .returns(NoLeaderId.NO_QUORUM, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .contains("only 1 of 3")
                 .contains("a quorum requires 2")
                 .contains("unreachable: b, c");
@@ -233,8 +262,10 @@ final class ProblemCollectorTest {
         NodeStatus freshWitness = node("b", "witness", true, false, Optional.empty(), 0, 0, 0);
         NodeStatus neverSeen = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
 
-        assertThat(ProblemCollector.noLeaderReason(
-                        cluster(), List.of(fresh, freshWitness, neverSeen), Optional.empty()))
+        assertThat(ProblemCollector.noLeader(cluster(), List.of(fresh, freshWitness, neverSeen), Optional.empty()))
+                .returns(NoLeaderId.FIRST_ELECTION, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .contains("first election")
                 .contains("unreachable: c");
     }
@@ -261,14 +292,20 @@ final class ProblemCollectorTest {
         NodeStatus resigned = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
         List<NodeStatus> nodes = List.of(withMetadata, witness, resigned);
 
-        assertThat(ProblemCollector.noLeaderReason(cluster(), nodes, Optional.empty()))
+        assertThat(ProblemCollector.noLeader(cluster(), nodes, Optional.empty()))
+                .returns(NoLeaderId.ELECTION, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .isEqualTo("an election is in progress");
     }
 
     @Test
     void noLeaderReasonReportsThatNoNodeIsReady() throws UnknownHostException {
-        assertThat(ProblemCollector.noLeaderReason(
+        assertThat(ProblemCollector.noLeader(
                         cluster(), List.of(witness("a"), witness("b"), unreachable("c")), Optional.empty()))
+                .returns(NoLeaderId.NO_NODE_READY, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .isEqualTo("no node is ready to become the leader");
     }
 
@@ -277,15 +314,19 @@ final class ProblemCollectorTest {
     void noLeaderReasonIgnoresCampaignThatCannotSucceed(String blocker, String expected) throws UnknownHostException {
         NodeStatus campaigning = node("a", "preparing", true, false, Optional.of(blocker), 5, 0, 0);
 
-        assertThat(ProblemCollector.noLeaderReason(
-                        cluster(), List.of(campaigning, witness("b"), unreachable("c")), Optional.empty()))
+        assertThat(ProblemCollector.noLeader(
+                                cluster(), List.of(campaigning, witness("b"), unreachable("c")), Optional.empty())
+                        .reason())
                 .startsWith(expected);
     }
 
     @Test
     void noLeaderReasonDefaultsToElectionInProgress() throws UnknownHostException {
-        assertThat(ProblemCollector.noLeaderReason(
+        assertThat(ProblemCollector.noLeader(
                         cluster(), List.of(standby("a"), witness("b"), unreachable("c")), Optional.empty()))
+                .returns(NoLeaderId.ELECTION, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .isEqualTo("an election is in progress");
     }
 
@@ -294,8 +335,11 @@ final class ProblemCollectorTest {
         ClusterConfig internal = cluster();
         var external = new ClusterConfig(internal.self(), internal.nodes(), 9500, ElectionMode.EXTERNAL, 1_200);
 
-        assertThat(ProblemCollector.noLeaderReason(
+        assertThat(ProblemCollector.noLeader(
                         external, List.of(standby("a"), unreachable("b"), unreachable("c")), Optional.empty()))
+                .returns(NoLeaderId.NOT_PROMOTED, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
                 .startsWith("the external failover manager has not promoted any reachable node");
     }
 

@@ -107,12 +107,16 @@ final class ReadinessTest {
     }
 
     @Test
-    void sharesOnlyProblemsThatConcernAllNodesAndIsNotDegradedByThem() {
-        monitor.share(() -> List.of(ProblemId.HOOK_FAILED.problem(""), ProblemId.DISK_FAILED.problem("")));
+    void passesOnSharedProblemsByUrgencyAndIsNotDegradedByThem() {
+        monitor.share(() -> List.of(
+                ProblemId.HOOK_FAILED.problem(""),
+                ProblemId.DISK_FAILED.problem(""),
+                ProblemId.MASTER_BUSY.problem("")));
 
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 
-        assertThat(reported()).containsExactly(ProblemId.DISK_FAILED, ProblemId.NODE_UNREACHABLE);
+        assertThat(reported())
+                .containsExactly(ProblemId.MASTER_BUSY, ProblemId.DISK_FAILED, ProblemId.NODE_UNREACHABLE);
         assertThat(node.cluster.health().degradationsOf("m2")).isEmpty();
     }
 

@@ -10,6 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.Await;
 
 @Timeout(60)
@@ -46,6 +48,7 @@ final class ClientBlockerTest {
         blocker.unblock();
         assertThat(next()).isEqualTo("refused");
         Await.until("the failure to be reported", () -> !retries.problems().isEmpty());
+        assertThat(retries.problems()).map(Problem::id).containsExactly(ProblemId.CLIENTS_BLOCKED);
         blocker.block();
         firewallBusy.set(false);
 

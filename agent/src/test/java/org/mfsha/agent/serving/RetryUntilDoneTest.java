@@ -20,7 +20,7 @@ final class RetryUntilDoneTest {
     @Test
     void retriesUntilSuccessAndReportsProblemInBetween() throws Exception {
         retries.run("could not repair chunks", () -> {
-            reported.addAll(retries.problems());
+            retries.problems().forEach(problem -> reported.add(problem.message()));
             if (attempts.incrementAndGet() < 3) {
                 throw new IOException("no space left");
             }

@@ -2,6 +2,7 @@ package org.mfsha.lab.control;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The status that one agent reports about itself and its peers.
@@ -9,6 +10,7 @@ import java.util.Optional;
  * @param node the name of the node that replied
  * @param leader the current leader, as known to this agent
  * @param noLeaderReason the reason why the cluster has no leader
+ * @param noLeaderId the ID of that reason; empty if there is a leader
  * @param leaseRemainingMillis the remaining time of the leader's lease; 0 or less if it has no lease
  * @param virtualIpHolder the node that holds the virtual IP, as known to this agent
  * @param pause the keyword for the phase of the current pause; empty if there is no pause
@@ -20,11 +22,12 @@ public record AgentStatus(
         String node,
         Optional<String> leader,
         Optional<String> noLeaderReason,
+        String noLeaderId,
         long epoch,
         long leaseRemainingMillis,
         Optional<String> virtualIpHolder,
         List<Node> nodes,
-        List<String> problems,
+        List<Problem> problems,
         Optional<String> pause,
         List<String> synchronous,
         boolean awaitsSynchronous,
@@ -68,6 +71,38 @@ public record AgentStatus(
             List<String> degradations,
             String notReadyId) {}
 
+    /** A problem. Only its ID is stable, so a caller must not rely on the wording of the message. */
+    public record Problem(String id, String message) {}
+
+    /** Returns the messages of the problems with an ID. */
+    public List<String> problems(String id) {
+        return problems.stream()
+                .filter(problem -> problem.id().equals(id))
+                .map(Problem::message)
+                .toList();
+    }
+
+    /** Returns whether a problem has the ID, and names all given values. */
+    public boolean hasProblem(String id, String... values) {
+        return problems(id).stream().anyMatch(message -> names(message, values));
+    }
+
+    /** Returns whether the reason why the cluster has no leader has the ID, and names all given values. */
+    public boolean hasNoLeader(String id, String... values) {
+        return noLeaderId.equals(id) && names(noLeaderReason.orElse(""), values);
+    }
+
+    /** Returns whether the reason why a node cannot take over has the ID, and names all given values. */
+    public boolean isNotReady(String name, String id, String... values) {
+        return node(name)
+                .filter(found -> found.notReadyId().equals(id) && names(found.notReadyReason(), values))
+                .isPresent();
+    }
+
+    private static boolean names(String message, String... values) {
+        return Stream.of(values).allMatch(message::contains);
+    }
+
     /** Returns whether the node that replied is the leader. */
     public boolean isLeader() {
         return leader.filter(node::equals).isPresent();
@@ -86,20 +121,21 @@ public record AgentStatus(
     static AgentStatus from(Object json) {
         JsonFields fields = JsonFields.of(json);
         JsonFields recovery = fields.object("recovery");
-        List<String> problemIds = fields.objects("problems").stream()
-                .flatMap(problem -> problem.text("id").stream())
+        List<Problem> problems = fields.objects("problems").stream()
+                .map(problem -> new Problem(
+                        problem.text("id").orElse(""), problem.text("message").orElse("")))
                 .toList();
+        List<String> problemIds = problems.stream().map(Problem::id).toList();
         return new AgentStatus(
                 fields.text("node").orElse(""),
                 fields.text("leader"),
                 fields.text("noLeaderReason"),
+                fields.text("noLeaderId").orElse(""),
                 fields.number("epoch"),
                 fields.number("leaseRemainingMillis"),
                 fields.text("virtualIpHolder"),
                 fields.objects("nodes").stream().map(AgentStatus::nodeFrom).toList(),
-                fields.objects("problems").stream()
-                        .flatMap(problem -> problem.text("message").stream())
-                        .toList(),
+                problems,
                 fields.object("pause").text("phase"),
                 fields.object("synchronous").texts("standbys"),
                 problemIds.contains("not-synchronous") && !problemIds.contains("synchronous-failed"),

@@ -147,7 +147,7 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
         setSynchronous("off");
         try {
             AgentStatus leader = cluster.awaitLeader(false);
-            assertThat(cluster.doctor(leader.node()).output()).contains("SYNCHRONOUS is off");
+            assertThat(cluster.doctor(leader.node()).output()).contains("[container-not-synchronous]");
 
             resumeMasterFirst(
                     leader, name, "mfsha-guard", chmod -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));

@@ -104,7 +104,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
         cluster.takeOver(
                 node -> {
                     cluster.docker("update --cpu-period 1000000 --cpu-quota 1900000", node);
-                    assertThat(cluster.doctor(node).output()).contains("this container has a CPU quota");
+                    assertThat(cluster.doctor(node).output()).contains("[cpu-quota]");
                     cluster.exec(node, "sh -c '" + busyLoop(60) + "'");
                     cluster.docker("update --cpu-quota 50000", node);
                 },
@@ -125,7 +125,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
                                 + " --pid container:%1$s --network container:%1$s --volumes-from %1$s localhost/mfsha mfsha doctor")
                         .formatted(leader));
 
-        assertThat(result.output()).contains("a second mfsmaster needs");
+        assertThat(result.output()).contains("[memory-too-small]");
     }
 
     /** Runs m1 in the network of the engine's system, whose bridge stands for the host's interface. */
@@ -152,8 +152,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
                 Await.until(
                         "m2 to report the conflict",
                         TIMEOUT,
-                        () -> cluster.agent("m2").status().problems().stream()
-                                .anyMatch(problem -> problem.contains("m1 has the virtual IP")));
+                        () -> cluster.agent("m2").status().hasProblem("virtual-ip-conflict", "m1"));
             });
             assertThat(hostHasVirtualIp())
                     .as("the virtual IP after a new start")

@@ -108,7 +108,7 @@ class AdoptionLabTest {
             cluster.lab().start(node);
         }
 
-        cluster.awaitProblem("m1", "m1 is not a hot standby", "may be outdated");
+        cluster.awaitNotReady("m1", "m1", "no-replica", "mfsha init --import");
         assertThat(cluster.mfsha("m1", "init", "--import").output()).contains("OUTDATED", "cancelled");
         assertThat(cluster.lab().leader()).isEmpty();
 
@@ -139,7 +139,7 @@ class AdoptionLabTest {
         for (String agent : List.of("m1", "m2", "w1")) {
             cluster.lab().start(agent);
         }
-        cluster.awaitProblem("m1", "m1 is not a hot standby", "mfsmaster (pid " + pid + ")", "is ready to adopt it");
+        cluster.awaitNotReady("m1", "m1", "awaiting-adoption", String.valueOf(pid));
         assertThat(cluster.lab().leader()).isEmpty();
 
         Commands.run("kill", Long.toString(pid));

@@ -75,7 +75,10 @@ class ArchiveLabTest extends SharedClusterTests {
             assertThat(cluster.mfsha(candidate, "archive", "list").output()).contains("checkpoint-");
             assertThat(cluster.mfsha(candidate, "archive", "verify").output()).contains(" 0 corrupt");
         }
-        cluster.awaitNoProblem(cluster.leader().node(), "archive");
+        String node = cluster.leader().node();
+        cluster.awaitNoProblem(node, "archive-failed");
+        cluster.awaitNoProblem(node, "archive-too-large");
+        cluster.awaitNoProblem(node, "archive-corrupt");
     }
 
     private boolean hasArchivedCheckpoint(String candidate) throws IOException, InterruptedException {
@@ -184,7 +187,7 @@ class ArchiveLabTest extends SharedClusterTests {
                     host.namespace().inside(List.of(program, "rollback", "--yes", "--at", before, "-c", config)),
                     host.logDirectory().resolve("rollback.log"));
             Await.until(message, TIMEOUT, () -> cluster.log(leader).indexOf(message, start) >= 0);
-            cluster.awaitProblem(standby, "only node " + leader, "mfsha rollback");
+            cluster.awaitNotReady(standby, standby, "entries-missing", leader, "mfsha rollback");
             cluster.lab().kill(leader, ProcessSelector.ALL);
         } finally {
             Files.delete(hold);

@@ -124,7 +124,8 @@ class AuxiliaryServicesLabTest extends SharedClusterTests {
                         && Files.readString(redundancyLog(cluster, standby))
                                 .endsWith("restored in epoch " + newEpoch + "\n"));
         for (String candidate : cluster.candidates()) {
-            cluster.awaitNoProblem(candidate, "hook");
+            cluster.awaitNoProblem(candidate, "hook-failed");
+            cluster.awaitNoProblem(candidate, "hook-ignored");
         }
 
         assertThat(stopMetaloggerAndReadEntries()).anyMatch(entry -> entry.contains("after-20"));

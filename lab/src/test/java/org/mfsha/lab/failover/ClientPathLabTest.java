@@ -81,12 +81,12 @@ final class ClientPathLabTest {
                 "policy drop; ct state established accept; ip saddr 127.0.0.0/8 ip daddr 127.0.0.0/8 accept;"
                         + " ip saddr 10.77.0.0/24 th dport 9419-9430 accept");
 
-        cluster.awaitProblem("w1", "m2 is degraded", "`iifname lo accept`");
+        cluster.awaitDegradation("w1", "m2", "proxy-path", "`iifname lo accept`");
         cluster.lab().powerOff("m1");
 
         assertWritable();
         cluster.awaitStatus("m2", "the end of the recovery", status -> !status.recovering());
-        cluster.awaitProblem("w1", "recovery proxy failed");
+        cluster.awaitProblem("w1", "recovery-proxy-failed");
     }
 
     @ParameterizedTest
@@ -100,7 +100,7 @@ final class ClientPathLabTest {
         printDuration(
                 "mkdir after the rule " + verdict,
                 () -> Files.createDirectory(cluster.lab().mount("client1").resolve("direct")));
-        cluster.awaitProblem("m2", "recovery proxy failed", "`iifname lo accept`");
+        cluster.awaitProblem("m2", "recovery-proxy-failed", "`iifname lo accept`");
         cluster.lab().thaw("cs1", CHUNKSERVER);
         assertWritable();
         assertThat(cluster.lab().host("client1").logDirectory().resolve("mfsmount.log"))
@@ -152,9 +152,13 @@ final class ClientPathLabTest {
 
         assertThat(cluster.awaitLeaderAbove(1).node()).isEqualTo("m2");
         assertWritable();
-        cluster.awaitProblem("w1", "m1 is degraded", "the leader cannot connect");
+        cluster.awaitDegradation("w1", "m1", "client-path");
         cluster.restoreSteadyState();
-        cluster.awaitNoProblem("w1", "degraded");
+        cluster.awaitStatus(
+                "w1",
+                "no degradation",
+                status -> status.nodes().stream()
+                        .allMatch(node -> node.degradations().isEmpty()));
     }
 
     @Test
@@ -164,35 +168,54 @@ final class ClientPathLabTest {
             filter(node, "output", "oifname != lo ip saddr 10.77.0.100 tcp sport 9421 tcp flags & psh == psh drop");
         }
 
-        cluster.awaitProblem("m2", "m2 is degraded: m1 gets no reply from 10.77.0.100:9421");
+        cluster.awaitDegradation("m2", "m2", "virtual-ip-unreachable", "10.77.0.100:9421");
         cluster.awaitHot("m1");
 
-        assertThat(cluster.on("m2", "curl", "-s", "http://10.77.0.12:9431/readyz")
+        assertThat(cluster.on("m2", "curl", "-si", "http://10.77.0.12:9431/readyz")
                         .output())
-                .contains("cannot serve clients");
+                .startsWith("HTTP/1.1 503");
         assertThatThrownBy(() -> cluster.lab().awaitLeader(2, Duration.ofSeconds(6)))
                 .isInstanceOf(TimeoutException.class);
+    }
+
+    @Test
+    void clientPortThatIsBlockedOnAllCandidatesIsCriticalEverywhere() throws Exception {
+        assertThat(cluster.mfsha("w1", "doctor").exit()).isIn(0, 9);
+        filterInput("m2", "iifname != lo tcp dport 9421 drop");
+        filterInput("m1", "iifname != lo tcp dport 9421 drop");
+
+        cluster.awaitProblem("w1", "virtual-ip-unreachable");
+
+        Commands.Result doctor = cluster.mfsha("w1", "doctor");
+        assertThat(doctor.exit()).as(doctor.output()).isEqualTo(10);
+        assertThat(doctor.output()).startsWith("CRITICAL  [virtual-ip-unreachable]");
+        assertThat(cluster.on("w1", "curl", "-s", "http://10.77.0.21:9431/metrics")
+                        .output())
+                .contains("{id=\"virtual-ip-unreachable\",severity=\"critical\",impact=\"outage\"} 1");
+        assertThat(cluster.on("w1", "curl", "-si", "http://10.77.0.11:9431/readyz")
+                        .output())
+                .startsWith("HTTP/1.1 503");
     }
 
     @Test
     void leaderShowsThatTheStandbyCannotReachTheWitness() throws Exception {
         filterInput("m2", "ip saddr 10.77.0.21 drop");
 
-        cluster.awaitProblem("m1", "m2 receives no messages from w1");
+        cluster.awaitProblem("m1", "node-unreachable", "m2", "w1");
     }
 
     @Test
     void ruleThatOmitsTheVirtualIpIsReportedBeforehand() throws Exception {
         filterInput("m2", "iifname != lo ip daddr != 10.77.0.12 tcp dport 9421 drop");
 
-        cluster.awaitProblem("w1", "m2 is degraded", "`ip daddr 10.77.0.100 tcp dport 9421 accept`");
+        cluster.awaitDegradation("w1", "m2", "client-path", "`ip daddr 10.77.0.100 tcp dport 9421 accept`");
     }
 
     @Test
     void faultOnTheStandbyDoesNotRemoveALeaderThatServes() throws Exception {
         filter("m2", "output", "oifname != lo tcp dport 9420 drop");
 
-        cluster.awaitProblem("m1", "m2 gets no reply from 10.77.0.100:9420");
+        cluster.awaitDegradation("m1", "m1", "virtual-ip-unreachable", "10.77.0.100:9420");
 
         assertThatThrownBy(() -> cluster.lab().awaitLeader(1, Duration.ofSeconds(5)))
                 .isInstanceOf(TimeoutException.class);

@@ -169,21 +169,47 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    public void awaitProblem(String host, String... fragments)
+    /** Waits for a problem with an ID whose message names all given values, such as nodes or addresses. */
+    public void awaitProblem(String host, String id, String... values)
             throws IOException, InterruptedException, TimeoutException {
-        awaitStatus(
-                host,
-                "a problem that contains " + List.of(fragments),
-                status -> status.problems().stream()
-                        .anyMatch(problem -> List.of(fragments).stream().allMatch(problem::contains)));
+        awaitStatus(host, "the problem " + id + " with " + List.of(values), status -> status.hasProblem(id, values));
     }
 
-    public void awaitNoProblem(String host, String fragment)
+    /** Waits until {@link #awaitProblem} would not find a problem. */
+    public void awaitNoProblem(String host, String id, String... values)
+            throws IOException, InterruptedException, TimeoutException {
+        awaitStatus(host, "no problem " + id + " with " + List.of(values), status -> !status.hasProblem(id, values));
+    }
+
+    /** Waits until no problem names a value, such as a node. */
+    public void awaitNoProblemAbout(String host, String value)
             throws IOException, InterruptedException, TimeoutException {
         awaitStatus(
                 host,
-                "no problem that contains " + fragment,
-                status -> status.problems().stream().noneMatch(problem -> problem.contains(fragment)));
+                "no problem about " + value,
+                status -> status.problems().stream()
+                        .noneMatch(problem -> problem.message().contains(value)));
+    }
+
+    /** Waits until a node is degraded for a cause, and the status lists that as a problem with the given values. */
+    public void awaitDegradation(String host, String node, String id, String... values)
+            throws IOException, InterruptedException, TimeoutException {
+        awaitStatus(
+                host,
+                "the degradation " + id + " of " + node + " with " + List.of(values),
+                status -> status.node(node)
+                                .filter(found -> found.degradations().contains(id))
+                                .isPresent()
+                        && status.hasProblem(id, values));
+    }
+
+    /** Waits until the most important reason why a node cannot take over has an ID, and names the given values. */
+    public void awaitNotReady(String host, String node, String id, String... values)
+            throws IOException, InterruptedException, TimeoutException {
+        awaitStatus(
+                host,
+                "that " + node + " is not ready because of " + id + " with " + List.of(values),
+                status -> status.isNotReady(node, id, values));
     }
 
     private Optional<AgentStatus> status(String host) throws IOException {

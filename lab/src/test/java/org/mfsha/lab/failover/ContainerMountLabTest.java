@@ -95,7 +95,8 @@ class ContainerMountLabTest extends SharedClusterTests {
         assertThat(cluster.mfsha(HOST, "doctor").output()).doesNotContain(CONTAINER_ADDRESS);
         try {
             Files.writeString(exports, "10.77.0.0/24 / rw,alldirs,maproot=0\n");
-            assertThat(cluster.mfsha(HOST, "doctor").output()).contains(CONTAINER_ADDRESS, "172.17.0.0/16");
+            assertThat(cluster.mfsha(HOST, "doctor").output())
+                    .contains("[container-not-exported]", CONTAINER_ADDRESS, "172.17.0.0/16");
         } finally {
             Files.writeString(exports, original);
         }

@@ -42,7 +42,7 @@ class CustomPortsLabTest extends SharedClusterTests {
         cluster.stopAgent(standby);
         Files.writeString(cfg, original.replace("= 194", "= 294"));
         cluster.lab().start(standby);
-        cluster.awaitProblem(leader, standby + " is not a hot standby", "the leader uses different ports (" + PORTS);
+        cluster.awaitNotReady(leader, standby, "ports-differ", PORTS.toString());
 
         Files.createFile(cluster.lab().mount("client1").resolve("while-ports-differ"));
         cluster.awaitStatus(

@@ -41,7 +41,7 @@ class DamagedReplicaLabTest extends SharedClusterTests {
         cluster.awaitHot(cluster.otherCandidate(first));
         assertThat(before).isDirectory();
         assertThat(cluster.mfsha(first, "status").output()).contains("cold-start", "the last changes may be LOST");
-        assertThat(cluster.mfsha(first, "doctor").output()).contains("HDD_FSYNC_BEFORE_CLOSE");
+        assertThat(cluster.mfsha(first, "doctor").output()).contains("[cold-start]");
     }
 
     @Test
@@ -99,7 +99,7 @@ class DamagedReplicaLabTest extends SharedClusterTests {
     }
 
     private void forceFailover(String node, String reason) throws Exception {
-        cluster.awaitProblem(WITNESS, reason, "run `mfsha failover` on " + node);
+        cluster.awaitNotReady(WITNESS, node, "entries-missing", reason, "mfsha failover");
         assertThat(cluster.mfsha(node, "failover").output()).contains(reason, "will be LOST");
         assertThat(cluster.lab().leader()).isEmpty();
         Commands.Result result = cluster.mfsha(node, "failover", "--yes");

@@ -32,16 +32,16 @@ class FirstStartLabTest {
 
         startAgents();
 
-        cluster.awaitProblem("m1", Cluster.VIRTUAL_IP, conflictingMac);
-        cluster.awaitProblem("w1", Cluster.VIRTUAL_IP, conflictingMac);
+        cluster.awaitNotReady("m1", "m1", "address-conflict", Cluster.VIRTUAL_IP, conflictingMac);
+        cluster.awaitNotReady("w1", "m1", "address-conflict", Cluster.VIRTUAL_IP, conflictingMac);
         AgentStatus status = cluster.awaitStatus(
                 "w1", "no leader", current -> current.leader().isEmpty());
-        assertThat(status.noLeaderReason()).contains("no node is ready to become the leader");
+        assertThat(status.noLeaderId()).isEqualTo("no-node-ready");
         assertThat(status.epoch()).isZero();
 
         cluster.on("client1", "ip", "address", "del", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
         cluster.restoreSteadyState();
-        cluster.awaitNoProblem("m1", conflictingMac);
+        cluster.awaitNoProblemAbout("m1", conflictingMac);
     }
 
     @Test
@@ -51,11 +51,7 @@ class FirstStartLabTest {
         cluster.lab().start("w1");
 
         AgentStatus status = cluster.awaitStatus(
-                "m1",
-                "which node is unreachable",
-                current -> current.noLeaderReason()
-                        .filter(reason -> reason.contains("the first election requires all nodes; unreachable: m2"))
-                        .isPresent());
+                "m1", "which node is unreachable", current -> current.hasNoLeader("first-election", "m2"));
         assertThat(status.leader()).isEmpty();
 
         cluster.lab().start("m2");
@@ -85,10 +81,7 @@ class FirstStartLabTest {
                         "epoch after at most one failed takeover and one successful takeover; stalls of the test machine can add more")
                 .isBetween(before.epoch() + 1, before.epoch() + 4);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(healthy);
-        cluster.awaitProblem(
-                healthy,
-                blocked + " is not a hot standby",
-                "another program, probably an unmanaged mfsmaster, is listening on ports [9421]");
+        cluster.awaitNotReady(healthy, blocked, "ports-in-use", "9421");
         cluster.lab().kill(blocked, new ProcessSelector.Named("perl"));
         cluster.awaitHot(blocked);
         assertThat(cluster.leader()).returns(healthy, AgentStatus::node).returns(after.epoch(), AgentStatus::epoch);

@@ -54,7 +54,7 @@ class Ipv6LabTest extends SharedClusterTests {
                                         + address + " drop")
                         .exit())
                 .isZero();
-        cluster.awaitProblem(standby, leader + " is unreachable at " + address);
+        cluster.awaitProblem(standby, "link-failed", leader, address);
         workload.awaitProgress();
 
         long leaderVersion = version(cluster.leader(), leader);
@@ -77,10 +77,7 @@ class Ipv6LabTest extends SharedClusterTests {
         host.namespace().ip("addr", "flush", "dev", "eth0");
         host.namespace().ip("addr", "add", "169.254.0.1/16", "dev", "eth0"); // Simulates a DHCP failure.
         try {
-            cluster.awaitProblem(
-                    leader,
-                    standby + " is not a hot standby",
-                    "does not have the configured address " + host.address());
+            cluster.awaitNotReady(leader, standby, "no-link", host.address());
 
             assertThat(cluster.mfsha("w1", "switchover").exit()).isNotZero();
             assertThat(cluster.leader().epoch()).isEqualTo(epoch);

@@ -177,10 +177,10 @@ class LeaderFaultLabTest extends SharedClusterTests {
         claimVirtualIp(standby);
 
         awaitClientArpEntryForLeader();
-        cluster.awaitProblem(leader, standby + " has the virtual IP", "start its agent");
+        cluster.awaitProblem(leader, "virtual-ip-conflict", standby);
 
         cluster.restoreSteadyState(); // The standby's agent removes the address when it starts.
-        cluster.awaitNoProblem(leader, "has the virtual IP");
+        cluster.awaitNoProblem(leader, "virtual-ip-conflict");
         assertLeaderUnchanged();
     }
 
@@ -225,7 +225,7 @@ class LeaderFaultLabTest extends SharedClusterTests {
     @Test
     void keepsLeaderWhenWitnessRestarts() throws Exception {
         cluster.stopAgent("w1");
-        cluster.awaitProblem(leader, "w1 is not reachable");
+        cluster.awaitProblem(leader, "node-unreachable", "w1");
         cluster.restoreSteadyState();
 
         assertLeaderUnchanged();
@@ -235,7 +235,7 @@ class LeaderFaultLabTest extends SharedClusterTests {
     @Test
     void keepsLeaderWhenStandbyRestarts() throws Exception {
         cluster.stopAgent(standby);
-        cluster.awaitProblem(leader, standby + " is not reachable");
+        cluster.awaitProblem(leader, "node-unreachable", standby);
         cluster.restoreSteadyState();
 
         assertLeaderUnchanged();

@@ -32,7 +32,7 @@ class LeaveLabTest extends SharedClusterTests {
         cluster.stopAgent(leader);
         Files.createDirectory(host.var("mfsha/replicas/000099")); // an interrupted build
         assertThat(cluster.on(leader, "nft", "list", "tables").output()).contains("mfsha");
-        cluster.awaitProblem(standby, "maintenance mode", "mfsha leave");
+        cluster.awaitProblem(standby, "standby-not-ready", "mfsha leave");
 
         // The second run fails after the commit point, because a mount point cannot be moved.
         String obstacle = Files.createDirectory(host.var("mfsha/obstacle")).toString();

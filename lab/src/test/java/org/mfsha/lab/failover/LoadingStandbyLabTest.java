@@ -45,10 +45,20 @@ class LoadingStandbyLabTest {
         second = cluster.otherCandidate(first);
     }
 
+    /** Waits until a candidate acknowledges changes although it has not loaded its replica. */
+    private void awaitLoading(String candidate) throws Exception {
+        cluster.awaitStatus(
+                cluster.otherCandidate(candidate),
+                "that " + candidate + " is loading",
+                status -> status.isLeader()
+                        && status.synchronous().contains(candidate)
+                        && status.isNotReady(candidate, "no-replica"));
+    }
+
     /** Cuts the leader's power while the other candidate is loading, and then lets the load finish. */
     private void assertLoadingNodeLosesNothing(String loading, ClientWorkload workload, long since) throws Exception {
         String leader = cluster.otherCandidate(loading);
-        cluster.awaitProblem(leader, loading, "it has all acknowledged changes");
+        awaitLoading(loading);
         workload.awaitProgress();
         AgentStatus status = cluster.leader();
         assertThat(status.synchronous()).containsExactly(loading);
@@ -131,7 +141,7 @@ class LoadingStandbyLabTest {
             long start = System.nanoTime();
             Files.createFile(hold);
             cluster.lab().switchover(Optional.of(second));
-            cluster.awaitProblem(second, first, "loading the metadata");
+            awaitLoading(first);
             Await.until(
                     "a load to kill", Cluster.TIMEOUT, () -> cluster.lab().kill(first, ProcessSelector.MFSMASTER) > 0);
             cluster.awaitLog(first, "building a replica from " + second);

@@ -147,7 +147,7 @@ class LostChangesLabTest {
                 .extracting(Commands.Result::output)
                 .asString()
                 .contains("are recorded on that node: run this command on " + failedHost);
-        cluster.awaitProblem(failedHost, " lost in the takeover of epoch " + after.epoch(), "--lost");
+        cluster.awaitProblem(failedHost, "changes-lost", "--lost " + after.epoch());
     }
 
     /**

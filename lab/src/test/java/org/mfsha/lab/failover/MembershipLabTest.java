@@ -67,8 +67,8 @@ class MembershipLabTest {
         cluster.stopAgent(WITNESS);
         Files.move(lab.host(WITNESS).var("mfsha"), lab.host(WITNESS).var("mfsha.old"));
         lab.start(WITNESS);
-        cluster.awaitProblem(WITNESS, "empty voter state", "A node with a lost disk");
-        cluster.awaitProblem(leader, "empty disk", "A node with a lost disk");
+        cluster.awaitProblem(WITNESS, "no-voter-state");
+        cluster.awaitProblem(leader, "stale-peer");
 
         runExpectingSuccess(leader, "member", "remove", WITNESS);
         cluster.stopAgent(WITNESS);
@@ -114,7 +114,7 @@ class MembershipLabTest {
             assertThat(runExpectingSuccess(NEW_NODE, "member", "remove", other))
                     .contains(other + " is now removed", "1 of 3 voters can fail");
             workload.printStalls("node removed", changeStart);
-            cluster.awaitProblem(other, "was removed from the cluster");
+            cluster.awaitProblem(other, "node-removed");
 
             assertThat(masterPids(leader))
                     .as("process ID of the serving mfsmaster")

@@ -56,7 +56,7 @@ class MooseFsToolsLabTest extends SharedClusterTests {
 
         assertThat(cluster.mfsha(standby, "verify").output())
                 .contains("the replica matches the metadata that " + leader);
-        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("does not support");
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("[standby-tracking-incomplete]");
         cluster.lab().switchover(Optional.of(standby));
         cluster.awaitLeaderAbove(epoch);
         assertThat(cluster.on("client1", "mfslistsclass", "-M", mount.toString())

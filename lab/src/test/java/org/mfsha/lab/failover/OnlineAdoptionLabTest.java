@@ -61,7 +61,7 @@ class OnlineAdoptionLabTest {
             long startNanos = System.nanoTime();
             lab.start("m1");
             lab.start("m2");
-            cluster.awaitProblem("m1", "is ready to adopt it", "mfsha adopt");
+            cluster.awaitNotReady("m1", "m1", "awaiting-adoption");
             assertThatThrownBy(() -> lab.agent("m1").adopt())
                     .as("adoption while a node is unreachable")
                     .hasMessageContaining("requires all nodes; unreachable: ")
@@ -155,12 +155,11 @@ class OnlineAdoptionLabTest {
                 List.of(client.moosefs().program("mfsmount").toString(), mountPoint.toString(), "-f", "-H", masterHost);
         Commands.start(client.namespace().inside(mount), directory.resolve("mfsmount.log"));
         Await.until("the mount", Cluster.TIMEOUT, () -> Mounts.isMountPoint(mountPoint));
-        String stranded = "client " + client.address() + " connects to " + masterHost;
 
-        assertThat(cluster.mfsha("m1", "doctor").output()).contains(stranded);
+        assertThat(cluster.mfsha("m1", "doctor").output()).contains("[peers-stranded]", client.address());
         Commands.Result refused = cluster.mfsha("m1", "adopt");
         assertThat(refused.exit()).isNotZero();
-        assertThat(refused.output()).contains(stranded, "--force");
+        assertThat(refused.output()).contains(client.address(), masterHost, "--force");
         assertThat(unmanaged.isRunning()).isTrue();
 
         assertThat(cluster.mfsha("m1", "adopt", "--force").exit()).isZero();
@@ -187,7 +186,7 @@ class OnlineAdoptionLabTest {
         for (String name : new String[] {"m1", "m2", "w1"}) {
             lab.start(name);
         }
-        cluster.awaitProblem("m1", "is ready to adopt it");
+        cluster.awaitNotReady("m1", "m1", "awaiting-adoption");
         awaitAllNodesReachable();
     }
 

@@ -43,7 +43,8 @@ class OperatorCommandsLabTest extends SharedClusterTests {
                 WITNESS,
                 "that " + standby + " replicates again and only maintenance mode keeps it from being ready",
                 status -> status.node(standby)
-                        .filter(node -> node.notReadyReason().matches("in maintenance mode [^;]*new memory[^;]*"))
+                        .filter(node -> node.notReadyId().equals("maintenance"))
+                        .filter(node -> node.notReadyReason().matches("[^;]*new memory[^;]*"))
                         .isPresent());
         assertRefused(cluster.mfsha(leader, "switchover", standby), standby + " is not a hot standby");
 
@@ -51,10 +52,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         cluster.awaitStatus(
                 WITNESS,
                 "that there is no leader, and how to end maintenance mode",
-                status -> status.leader().isEmpty()
-                        && status.noLeaderReason()
-                                .filter(reason -> reason.contains("mfsha maintenance " + standby + " off"))
-                                .isPresent());
+                status -> status.hasNoLeader("no-node-ready", "mfsha maintenance " + standby + " off"));
 
         assertSucceeded(cluster.mfsha(WITNESS, "maintenance", standby, "off"), "has left maintenance mode");
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -103,11 +101,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         long lostEpoch = cluster.awaitLeaderAbove(epoch).epoch();
         cluster.lab().powerOff(leader);
         cluster.lab().start(standby);
-        cluster.awaitProblem(
-                WITNESS,
-                standby + " is not a hot standby",
-                "epoch " + lostEpoch + " are on node " + leader,
-                "mfsha failover");
+        cluster.awaitNotReady(WITNESS, standby, "entries-missing", "epoch " + lostEpoch, leader, "mfsha failover");
 
         assertRefused(
                 cluster.mfsha(standby, "failover"),
@@ -145,7 +139,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
 
         cluster.lab().powerOn(standby);
         cluster.lab().powerOn(WITNESS);
-        cluster.awaitProblem(WITNESS, standby + " is not a hot standby", leader, "mfsha failover");
+        cluster.awaitNotReady(WITNESS, standby, "entries-missing", leader, "mfsha failover");
         assertThat(cluster.lab().leader()).isEmpty();
 
         cluster.lab().powerOn(leader);
@@ -160,7 +154,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         cluster.set(leader, "VERIFY_HOURS", "often");
         assertRefused(cluster.mfsha(leader, "reload"), "VERIFY_HOURS = often");
         cluster.set(leader, "VERIFY_HOURS", "12");
-        assertRefused(cluster.mfsha(leader, "reload"), "nothing was changed", "LEASE_MILLIS has changed", "restart");
+        assertRefused(cluster.mfsha(leader, "reload"), "nothing was changed", "[restart-required:LEASE_MILLIS]");
         cluster.set(leader, "LEASE_MILLIS", "500");
         assertSucceeded(cluster.mfsha(leader, "reload"), "HOOK_TIMEOUT_SECONDS = 7", "VERIFY_HOURS = 12");
 

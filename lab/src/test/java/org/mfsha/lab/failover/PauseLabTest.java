@@ -71,18 +71,13 @@ class PauseLabTest extends SharedClusterTests {
 
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
         for (String host : new String[] {leader, standby, WITNESS}) {
-            cluster.awaitProblem(
-                    host, "paused until", leader + " reports: mfsmaster is no longer running", "mfsha resume");
+            cluster.awaitProblem(host, "master-failed-during-pause", leader, "mfsha resume");
         }
         sleepForReactionTime();
         cluster.awaitStatus(
                 WITNESS,
                 "that there is no leader because of the pause",
-                status -> status.leader().isEmpty()
-                        && status.epoch() == epoch
-                        && status.noLeaderReason()
-                                .filter(reason -> reason.contains("paused until"))
-                                .isPresent());
+                status -> status.hasNoLeader("paused") && status.epoch() == epoch);
 
         cluster.lab().agent(standby).resume();
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -116,7 +111,7 @@ class PauseLabTest extends SharedClusterTests {
         pause(standby, LONG_PAUSE);
         cluster.lab().freeze(WITNESS, ProcessSelector.AGENT);
         cluster.lab().freeze(standby, ProcessSelector.AGENT);
-        cluster.awaitProblem(leader, "paused until", leader + " cannot reach a quorum");
+        cluster.awaitProblem(leader, "failure-during-pause", leader);
         sleepForReactionTime();
         assertLeaderUnchangedAndNeverSuspended();
         assertThatThrownBy(() -> cluster.lab().agent(leader).resume())
@@ -124,7 +119,7 @@ class PauseLabTest extends SharedClusterTests {
 
         cluster.lab().thaw(WITNESS, ProcessSelector.AGENT);
         cluster.lab().thaw(standby, ProcessSelector.AGENT);
-        cluster.awaitNoProblem(leader, "cannot reach a quorum");
+        cluster.awaitNoProblem(leader, "failure-during-pause");
         cluster.lab().agent(WITNESS).resume();
         assertLeaderUnchangedAndNeverSuspended();
         sleepForReactionTime();

@@ -28,7 +28,7 @@ class QuorumLabTest extends SharedClusterTests {
     @Test
     void leaderKeepsServingWithoutWitness() throws Exception {
         cluster.stopAgent("w1");
-        cluster.awaitProblem(leader, "w1 is not reachable");
+        cluster.awaitProblem(leader, "node-unreachable", "w1");
 
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
@@ -91,11 +91,7 @@ class QuorumLabTest extends SharedClusterTests {
         cluster.awaitStatus(
                 node,
                 "that there is no leader for lack of a quorum",
-                status -> status.leader().isEmpty()
-                        && status.noLeaderReason()
-                                .filter(reason -> reason.contains("only 1 of 3 nodes")
-                                        && List.of(unreachable).stream().allMatch(reason::contains))
-                                .isPresent());
+                status -> status.hasNoLeader("no-quorum", unreachable));
     }
 
     private void assertNoHostIsServing() throws IOException {

@@ -9,6 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
@@ -22,6 +24,7 @@ import org.mfsha.lab.system.Signals;
 
 /** Regression tests for conditions under which a node was reported as a hot standby and then failed at the takeover. */
 final class ReadinessLabTest extends SharedClusterTests {
+    private static final Pattern ADDRESS = Pattern.compile("[0-9]+([.][0-9]+){3}");
     private static final String EXPORTS =
             "10.77.0.71 / rw,alldirs,admin,maproot=0:0\n10.77.0.72 / rw,alldirs,maproot=0:0\n";
 
@@ -196,12 +199,12 @@ final class ReadinessLabTest extends SharedClusterTests {
     @Test
     void nodeThatWasDownDoesNotServeBeforeItHasFetchedTheConfiguration() throws Exception {
         cluster.stopAgent(standby);
-        cluster.awaitProblem(leader, standby + " is not reachable");
+        cluster.awaitProblem(leader, "node-unreachable", standby);
         assertThat(apply(leader, EXPORTS + "10.9.9.9 / ro\n").output()).contains(standby + ": unreachable");
         cluster.lab().powerOff(leader);
 
         cluster.lab().start(standby);
-        cluster.awaitProblem(standby, "has not yet fetched MooseFS configuration");
+        cluster.awaitNotReady(standby, standby, "config-outdated");
 
         cluster.lab().powerOn(leader);
         cluster.restoreSteadyState();
@@ -217,7 +220,9 @@ final class ReadinessLabTest extends SharedClusterTests {
                 HostFaults.delayFsync(node, Duration.ofSeconds(1));
             }
             awaitDegradations("slow-disk");
-            assertThat(cluster.mfsha(leader, "switchover").output()).contains("is degraded: writing a vote takes");
+            Commands.Result refused = cluster.mfsha(leader, "switchover");
+            assertThat(refused.exit()).isOne();
+            assertThat(refused.output()).contains(standby, "DATA_PATH");
 
             cluster.lab().powerOff(leader);
 
@@ -228,7 +233,7 @@ final class ReadinessLabTest extends SharedClusterTests {
             for (Host node : nodes) {
                 HostFaults.delayFsync(node, Duration.ZERO);
             }
-            cluster.awaitNoProblem(standby, "writing a vote");
+            cluster.awaitNoProblem(standby, "slow-disk");
         }
     }
 
@@ -238,8 +243,9 @@ final class ReadinessLabTest extends SharedClusterTests {
         try {
             for (int days : new int[] {1, -1}) {
                 HostFaults.shiftClock(host(standby), Duration.ofDays(days));
-                cluster.awaitProblem(
-                        leader, standby + " is not a hot standby: its clock is 86400 s", days > 0 ? "trash" : "locked");
+                cluster.awaitNotReady(leader, standby, "clock-wrong", "86400");
+                HostFaults.shiftClock(host(standby), Duration.ZERO);
+                cluster.awaitHot(standby);
             }
         } finally {
             HostFaults.shiftClock(host(standby), Duration.ZERO);
@@ -251,7 +257,7 @@ final class ReadinessLabTest extends SharedClusterTests {
     void standbyReplacesALeaderWhoseClockIsWrong() throws Exception {
         try {
             HostFaults.shiftClock(host(leader), Duration.ofSeconds(60));
-            cluster.awaitProblem("w1", leader + " is degraded: its clock is 60 s ahead");
+            cluster.awaitDegradation("w1", leader, "clock-offset", "60");
             cluster.lab().powerOff(leader);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -350,20 +356,21 @@ final class ReadinessLabTest extends SharedClusterTests {
     @Tag("long")
     @Test
     void closedClientPortDegradesTheStandby() throws Exception {
-        assertFirewallRuleDegradesStandby("tcp dport 9421 reject", "cannot connect to");
+        assertFirewallRuleDegradesStandby(9421, "reject");
     }
 
     @Tag("long")
     @Test
     void smallPathMtuDegradesTheStandby() throws Exception {
-        assertFirewallRuleDegradesStandby("tcp dport 9420 meta length gt 1000 drop", "only small packets pass");
+        assertFirewallRuleDegradesStandby(9420, "meta length gt 1000 drop");
     }
 
-    private void assertFirewallRuleDegradesStandby(String rule, String symptom) throws Exception {
+    private void assertFirewallRuleDegradesStandby(int port, String action) throws Exception {
+        String rule = "tcp dport " + port + " " + action;
         String table = "table ip test { chain in { type filter hook input priority 0; " + rule + "; }; }";
         assertThat(cluster.on(standby, "nft", table).exit()).isZero();
         try {
-            cluster.awaitProblem("w1", standby + " is degraded", symptom);
+            cluster.awaitDegradation("w1", standby, "client-path", String.valueOf(port));
         } finally {
             cluster.on(standby, "nft", "delete table ip test");
         }
@@ -380,10 +387,18 @@ final class ReadinessLabTest extends SharedClusterTests {
         try {
             killMaster();
 
-            cluster.awaitProblem(standby, "not reconnected since the takeover: client 10.77.0.72;");
+            cluster.awaitStatus(
+                    standby,
+                    "that only client2 has not reconnected",
+                    status -> status.problems("hosts-not-reconnected").stream()
+                            .anyMatch(message -> ADDRESS.matcher(message)
+                                    .results()
+                                    .map(MatchResult::group)
+                                    .toList()
+                                    .equals(List.of("10.77.0.72"))));
         } finally {
             cluster.lab().heal("client2");
         }
-        cluster.awaitNoProblem(standby, "not reconnected");
+        cluster.awaitNoProblem(standby, "hosts-not-reconnected");
     }
 }

@@ -29,7 +29,7 @@ class ReplicationNetworkLabTest extends SharedClusterTests {
                 cluster.lab().host(candidate).namespace().ip("addr", "flush", "dev", "eth1");
             }
 
-            cluster.awaitProblem(leader, standby + " is unreachable at");
+            cluster.awaitProblem(leader, "link-failed", standby);
             workload.printStalls("replication network failure, SYNCHRONOUS = strict", fault);
             assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 

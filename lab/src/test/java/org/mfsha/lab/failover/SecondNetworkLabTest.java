@@ -20,7 +20,6 @@ import org.mfsha.lab.system.Await;
  */
 @Tag("long")
 class SecondNetworkLabTest extends SharedClusterTests {
-    private static final String LINK_FAILURE_MESSAGE = "but reachable through another network";
     private static final List<String> NODES = List.of("m1", "m2", "w1");
 
     @AutoClose
@@ -48,7 +47,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
             PrivateNodeNetwork.heal(cluster, node);
         }
         for (String node : NODES) {
-            cluster.awaitNoProblem(node, LINK_FAILURE_MESSAGE);
+            cluster.awaitNoProblem(node, "link-failed");
         }
         awaitReplicationFrom(cluster.lab().host(leader).address());
         workload.awaitProgress();
@@ -86,9 +85,9 @@ class SecondNetworkLabTest extends SharedClusterTests {
 
         cluster.awaitProblem(
                 standby,
-                leader + " is unreachable at "
-                        + PrivateNodeNetwork.ipv4(cluster.lab().host(leader)),
-                LINK_FAILURE_MESSAGE);
+                "link-failed",
+                leader,
+                PrivateNodeNetwork.ipv4(cluster.lab().host(leader)));
         workload.printStalls("failure of the second network", fault);
         workload.assertNothingLostSince(fault);
         assertSameLeader();
@@ -100,8 +99,8 @@ class SecondNetworkLabTest extends SharedClusterTests {
         cluster.lab().cut(standby);
         cluster.lab().cut("w1");
 
-        cluster.awaitProblem(leader, standby + " is not a hot standby", "in the client network");
-        cluster.awaitProblem(leader, "no other node can take over");
+        cluster.awaitNotReady(leader, standby, "isolated");
+        cluster.awaitProblem(leader, "leader-isolated");
         awaitReplicationFrom(PrivateNodeNetwork.ipv4(cluster.lab().host(leader)));
         workload.printStalls("all other nodes partitioned from the client network", fault);
         workload.assertNothingLostSince(fault);
@@ -116,7 +115,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         workload.printStalls("leader partitioned from the client network", fault);
         workload.assertNothingLostSince(fault);
-        cluster.awaitProblem(standby, leader + " is not a hot standby", "in the client network");
+        cluster.awaitNotReady(standby, leader, "isolated");
     }
 
     /** In this case the standby cannot reach a majority of the nodes in the client network either. */
@@ -129,14 +128,14 @@ class SecondNetworkLabTest extends SharedClusterTests {
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         workload.printStalls("failure of the network switch of the leader and the witness", fault);
         workload.assertNothingLostSince(fault);
-        cluster.awaitProblem(standby, leader + " is not a hot standby", "has no link");
+        cluster.awaitNotReady(standby, leader, "no-link");
     }
 
     @Test
     void electsLeaderEvenIfAllNodesArePartitionedInClientNetwork() throws Exception {
         cluster.lab().cut(standby);
         cluster.lab().cut("w1");
-        cluster.awaitProblem(leader, standby + " is not a hot standby", "in the client network");
+        cluster.awaitNotReady(leader, standby, "isolated");
 
         long fault = System.nanoTime();
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
@@ -165,7 +164,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
     @Test
     void voteOverSecondNetworkIsSufficientForTakeover() throws Exception {
         cluster.lab().cut("w1");
-        cluster.awaitProblem(standby, "w1 is unreachable at", LINK_FAILURE_MESSAGE);
+        cluster.awaitProblem(standby, "link-failed", "w1");
 
         long fault = System.nanoTime();
         PrivateNodeNetwork.cut(cluster, leader);
@@ -184,10 +183,10 @@ class SecondNetworkLabTest extends SharedClusterTests {
             assertThat(cluster.mfsha("w1", "member", "add", standby + "@" + addresses)
                             .output())
                     .contains(standby + " is now at " + addresses, "Restart its agent");
-            cluster.awaitProblem(standby, "its agent still listens on the old ones");
+            cluster.awaitProblem(standby, "addresses-changed");
             cluster.stopAgent(standby);
             cluster.restoreSteadyState();
-            cluster.awaitNoProblem(standby, "its agent still listens on the old ones");
+            cluster.awaitNoProblem(standby, "addresses-changed");
         }
         assertThat(cluster.lab().host("w1").etc("mfsha.cfg")).content().contains(bothAddresses(host));
         workload.assertNothingLostSince(startNanos);

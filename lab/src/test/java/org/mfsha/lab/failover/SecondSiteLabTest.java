@@ -64,7 +64,7 @@ class SecondSiteLabTest {
     private void addRemoteStandby() throws Exception {
         assertThat(mfsha("m1", 0, "member", "add", member(REMOTE), "--remote")).contains("1 of 3 voters can fail");
         cluster.awaitLog(REMOTE, "replicating from the serving mfsmaster");
-        cluster.awaitNoProblem("m1", REMOTE);
+        cluster.awaitNoProblemAbout("m1", REMOTE);
     }
 
     @Test
@@ -96,7 +96,7 @@ class SecondSiteLabTest {
         }
         long epoch = cluster.leader().epoch();
         cluster.awaitLog(REMOTE, "m2 is the leader in epoch " + epoch);
-        cluster.awaitNoProblem("m2", REMOTE);
+        cluster.awaitNoProblemAbout("m2", REMOTE);
         assertThat(mfsha("m2", 1, "switchover", REMOTE)).contains("is not a candidate");
         assertThat(mfsha(REMOTE, 1, "force-new-cluster", "--yes")).contains("m2 is the leader");
     }
@@ -175,7 +175,7 @@ class SecondSiteLabTest {
 
         cluster.on(REMOTE, "nft", "delete table ip fault");
         for (String host : PRIMARY_SITE) {
-            cluster.awaitProblem(host, host + " can no longer vote or serve");
+            cluster.awaitProblem(host, "node-superseded", host);
         }
         Await.until("m1 to stop serving", Cluster.TIMEOUT, () -> !lab.hasVirtualIp("m1"));
         assertThat(mfsha(REMOTE, 1, "member", "add", member("m2"))).contains("choose another name");
@@ -187,10 +187,7 @@ class SecondSiteLabTest {
         for (String host : PRIMARY_SITE) {
             lab.powerOn(host);
         }
-        cluster.awaitStatus(
-                "m1",
-                "why there is no leader",
-                status -> status.noLeaderReason().orElse("").contains("superseded"));
+        cluster.awaitStatus("m1", "why there is no leader", status -> status.hasNoLeader("superseded"));
         lab.powerOn(REMOTE);
         awaitLeader(REMOTE);
         assertThat(lab.mount("client2").resolve("after")).hasContent("written at the second site");

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -33,7 +34,7 @@ class SecurityLabTest extends SharedClusterTests {
             assertThat(startRotation(leader, newKey).exit()).isZero();
             assertThat(startRotation(standby, newKey).exit()).isZero();
             assertThat(cluster.mfsha(leader, "rotate-key", "finish").output()).contains("w1 did not report the key");
-            cluster.awaitProblem(leader, "still accepts the old cluster key");
+            cluster.awaitProblem(leader, "key-rotation-unfinished");
             assertThat(startRotation("w1", newKey).exit()).isZero();
             for (String host : List.of(leader, "w1", standby)) {
                 assertThat(cluster.mfsha(host, "rotate-key", "finish").output()).contains("accepts only the key");
@@ -41,7 +42,8 @@ class SecurityLabTest extends SharedClusterTests {
 
             assertThat(cluster.leader().epoch()).isEqualTo(epoch);
             assertThat(cluster.leader().problems())
-                    .noneMatch(problem -> problem.matches(".*(could not decrypt|old cluster key).*"));
+                    .map(AgentStatus.Problem::id)
+                    .doesNotContain("key-mismatch", "key-rotation-unfinished");
             cluster.lab().switchover(Optional.of(standby));
             cluster.awaitHot(leader);
             workload.assertNothingLostSince(start);
@@ -51,7 +53,7 @@ class SecurityLabTest extends SharedClusterTests {
         assertThat(cluster.mfsha("w1", "reload").output()).contains("contains no key that the agent uses");
         cluster.stopAgent("w1");
         cluster.lab().start("w1");
-        cluster.awaitProblem(standby, "could not decrypt messages from");
+        cluster.awaitProblem(standby, "key-mismatch");
         cluster.stopAgent("w1");
         Files.writeString(witnessKey, Files.readString(newKey));
     }
@@ -73,13 +75,13 @@ class SecurityLabTest extends SharedClusterTests {
     @Test
     void standbyReplicatesAlthoughItsRoutesPreferAnotherSourceAddress() throws Exception {
         String destination = cluster.lab().host(leader).address();
-        assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("to METALOGGERS");
+        assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("[source-address-refused]");
         String route = "ip address add 192.0.2.9/32 dev lo && ip route add $0 src 192.0.2.9"
                 + " dev $(ip -o route get $0 | sed 's/.* dev \\([^ ]*\\).*/\\1/')";
 
         assertThat(cluster.on(standby, "sh", "-c", route, destination).exit()).isZero();
         try {
-            assertThat(cluster.mfsha(standby, "doctor").output()).contains("add 192.0.2.9 to METALOGGERS");
+            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[source-address-refused]", "192.0.2.9");
             cluster.stopAgent(standby);
             Commands.run(
                     "rm",

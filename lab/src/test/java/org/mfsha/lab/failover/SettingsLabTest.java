@@ -53,9 +53,8 @@ class SettingsLabTest {
     void reportsDifferentSettingAndAppliesItOnlyIfValidOnEveryNode() throws Exception {
         cluster.set(leader, "SYNCHRONOUS", "on");
         mfsha(leader, 0, "reload");
-        String mismatch = leader + " has SYNCHRONOUS = on, but " + standby + " has off";
-        cluster.awaitProblem(leader, mismatch);
-        assertThat(cluster.mfsha(leader, "doctor").output()).contains(mismatch);
+        cluster.awaitProblem(leader, "settings-mismatch", "SYNCHRONOUS = on", standby);
+        assertThat(cluster.mfsha(leader, "doctor").output()).contains("[settings-mismatch]");
 
         String before = Files.readString(file(standby));
         cluster.set(leader, "DETECTION_MILLIS", "51");
@@ -70,8 +69,8 @@ class SettingsLabTest {
         assertThat(mfsha(leader, 0, "apply")).containsSubsequence("-> 2345 (after a restart", "Applied");
         for (String node : NODES) {
             assertThat(file(node)).content().contains("DETECTION_MILLIS = 2345", "NODE_NAME = " + node);
-            cluster.awaitProblem(node, "DETECTION_MILLIS", "restart");
-            cluster.awaitNoProblem(node, "has SYNCHRONOUS");
+            cluster.awaitProblem(node, "config-not-applied", "DETECTION_MILLIS");
+            cluster.awaitNoProblem(node, "settings-mismatch", "SYNCHRONOUS");
         }
         cluster.lab().switchover(Optional.of(standby));
         cluster.awaitStatus(
@@ -83,7 +82,7 @@ class SettingsLabTest {
         cluster.set("w1", "DETECTION_MILLIS", "2346");
         cluster.stopAgent("w1");
         cluster.restoreSteadyState();
-        cluster.awaitProblem(standby, "w1 has 2346");
+        cluster.awaitProblem(standby, "settings-mismatch", "w1", "2346");
         assertThat(file("w1")).content().contains("DETECTION_MILLIS = 2346");
     }
 
@@ -103,7 +102,7 @@ class SettingsLabTest {
         mfsha(leader, 0, "apply");
         cluster.lab().powerOff(leader);
         cluster.lab().start(standby);
-        cluster.awaitProblem(standby, "has not yet fetched MooseFS configuration");
+        cluster.awaitNotReady(standby, standby, "config-outdated");
         cluster.lab().powerOff("w1");
         Host survivor = cluster.lab().host(standby);
         Files.writeString(survivor.etc("mfsexports.cfg"), "10.9.9.9 / ro,password=secret\n");
@@ -112,7 +111,7 @@ class SettingsLabTest {
                 Cluster.TIMEOUT,
                 () -> cluster.mfsha(standby, "force-new-cluster").output().contains("no terminal"));
         assertThat(mfsha(standby, 1, "apply")).contains("a quorum requires");
-        cluster.awaitProblem(standby, "has not yet fetched MooseFS configuration");
+        cluster.awaitNotReady(standby, standby, "config-outdated");
 
         assertThat(mfsha(standby, 0, "force-new-cluster", "--yes"))
                 .contains("+ 10.9.9.9", "is the leader in epoch 1000000001")

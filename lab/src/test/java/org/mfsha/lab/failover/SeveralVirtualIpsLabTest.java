@@ -107,7 +107,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
     void leaderWithoutSecondLinkSwitchesOverButStillTakesOverAsLastResort() throws Exception {
         PrivateNodeNetwork.unplug(cluster, leader);
         long second = cluster.awaitLeaderAbove(epoch).epoch();
-        cluster.awaitProblem(standby, leader + " is not a hot standby", "interface eth1", "has no link");
+        cluster.awaitNotReady(standby, leader, "no-secondary-link", "eth1");
 
         cluster.lab().powerOff(standby);
 
@@ -120,7 +120,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
         cluster.lab().host("cs1").namespace().ip("addr", "add", SECOND_VIRTUAL_IP + "/24", "dev", "eth1");
         try {
             cluster.lab().host(leader).namespace().ip("link", "set", "eth1", "arp", "off"); // Only cs1 replies.
-            cluster.awaitProblem(standby, SECOND_VIRTUAL_IP, "which is not a node of this cluster");
+            cluster.awaitNotReady(standby, standby, "secondary-address-conflict", SECOND_VIRTUAL_IP);
             cluster.lab().kill(leader, ProcessSelector.ALL);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -137,7 +137,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
         cluster.lab().host(standby).namespace().ip("addr", "del", address, "dev", "eth1");
         try {
             cluster.lab().start(standby);
-            cluster.awaitProblem(leader, "no interface was in the subnet");
+            cluster.awaitNotReady(leader, standby, "no-secondary-link", SECOND_VIRTUAL_IP);
             cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             cluster.lab().kill(leader, ProcessSelector.ALL);
 

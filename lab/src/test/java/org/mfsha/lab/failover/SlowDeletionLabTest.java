@@ -83,7 +83,7 @@ class SlowDeletionLabTest {
                                 + " add rule ip closed out tcp dport 9422 drop");
                 assertThat(result.exit()).as(result.output()).isZero();
             }
-            assertThat(cluster.mfsha("m2", "doctor").output()).contains("cannot connect to some chunkservers");
+            assertThat(cluster.mfsha("m2", "doctor").output()).contains("[chunkservers-unreachable]");
 
             assertCopiesSurvive(cluster, _ -> cluster.lab().switchover(Optional.empty()));
         }
@@ -103,7 +103,7 @@ class SlowDeletionLabTest {
             for (String host : List.of("cs1", "cs2", "m1", "m2", "w1")) {
                 lab.start(host);
             }
-            cluster.awaitProblem("m1", "is ready to adopt it");
+            cluster.awaitNotReady("m1", "m1", "awaiting-adoption");
             cluster.awaitStatus(
                     "m1",
                     "that all nodes are reachable",

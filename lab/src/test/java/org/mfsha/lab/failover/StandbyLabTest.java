@@ -51,11 +51,8 @@ class StandbyLabTest extends SharedClusterTests {
         Commands.run(cluster.lab().spec().agentProgram().toString(), "keygen", wrongKey.toString());
         restartStandbyWithKey(key, wrongKey);
 
-        cluster.awaitProblem(
-                leader,
-                "could not decrypt messages from",
-                cluster.lab().host(standby).address());
-        cluster.awaitProblem(leader, standby + " is not reachable");
+        cluster.awaitProblem(leader, "key-mismatch", cluster.lab().host(standby).address());
+        cluster.awaitProblem(leader, "node-unreachable", standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 
         restartStandbyWithKey(key, correctKey);
@@ -81,15 +78,18 @@ class StandbyLabTest extends SharedClusterTests {
             cluster.stopAgent(standby);
             cluster.lab().start(standby);
             cluster.awaitHot(standby);
-            cluster.awaitProblem(leader, standby + " is degraded: its clock", "ahead");
+            cluster.awaitDegradation(leader, standby, "clock-offset");
             assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
 
             cluster.lab().powerOff(leader);
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             cluster.lab().powerOn(leader);
             cluster.awaitHot(leader);
-            cluster.awaitProblem(leader, standby + " is degraded: its clock", "ahead"); // Even as the leader.
-            cluster.awaitNoProblem(leader, leader + " is degraded: its clock");
+            cluster.awaitDegradation(leader, standby, "clock-offset"); // Even as the leader.
+            cluster.awaitStatus(
+                    leader,
+                    "that its own clock is right",
+                    status -> !status.node(leader).orElseThrow().degradations().contains("clock-offset"));
 
             cluster.lab().powerOff(standby);
             assertThat(cluster.awaitLeaderAbove(epoch + 1).node()).isEqualTo(leader);
@@ -99,7 +99,7 @@ class StandbyLabTest extends SharedClusterTests {
             cluster.lab().powerOn(standby);
         }
         cluster.awaitHot(standby);
-        cluster.awaitNoProblem(leader, "its clock");
+        cluster.awaitNoProblem(leader, "clock-offset");
     }
 
     @Test
@@ -163,7 +163,7 @@ class StandbyLabTest extends SharedClusterTests {
 
         cluster.lab().start(standby);
 
-        cluster.awaitProblem(leader, standby + " is not a hot standby", "the end marker is missing");
+        cluster.awaitNotReady(leader, standby, "no-replica", "end marker");
         Files.move(intact, checkpoint, StandardCopyOption.REPLACE_EXISTING);
         cluster.awaitHot(standby);
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);

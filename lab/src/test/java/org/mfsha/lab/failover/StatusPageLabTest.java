@@ -76,7 +76,6 @@ class StatusPageLabTest extends SharedClusterTests {
 
         awaitText("h1", standby + " is the leader.");
         awaitText("#notice", "is not responding");
-        awaitText("#problems", "There is no hot standby");
         awaitText("#problems", "no-hot-standby");
         awaitText("#risk", "No hot standby");
         assertThat(browser.run("return document.title").toString()).contains("No hot standby");

@@ -54,8 +54,8 @@ class TakeoverLabTest extends SharedClusterTests {
                 .returns(standby, TakeoverInfo::leader)
                 .returns(Optional.of(leader), TakeoverInfo::previousLeader)
                 .matches(takeover -> takeover.listeningAtEpochMillis() > 0);
-        cluster.awaitProblem(standby, leader, "is not reachable");
-        cluster.awaitProblem(standby, "there is no hot standby");
+        cluster.awaitProblem(standby, "node-unreachable", leader);
+        cluster.awaitProblem(standby, "no-hot-standby");
     }
 
     @Test
@@ -70,7 +70,7 @@ class TakeoverLabTest extends SharedClusterTests {
 
         cluster.restoreSteadyState();
 
-        cluster.awaitNoProblem(standby, leader);
+        cluster.awaitNoProblemAbout(standby, leader);
         cluster.awaitStatus(
                 standby,
                 "that " + leader + " has caught up as a hot standby",

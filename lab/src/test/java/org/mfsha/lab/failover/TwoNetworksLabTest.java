@@ -27,20 +27,19 @@ class TwoNetworksLabTest extends SharedClusterTests {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             workload.printStalls("link to the client network down", fault);
             workload.assertNothingLostSince(fault);
-            cluster.awaitProblem(
-                    standby, leader + " is not a hot standby", "interface eth0 for the virtual IP has no link");
+            cluster.awaitNotReady(standby, leader, "no-link", "eth0");
         }
     }
 
     @Test
     void keepsLeaderIfNoOtherCandidateHasLinkToClients() throws Exception {
         cluster.lab().unplug(standby);
-        cluster.awaitProblem(leader, standby + " is not a hot standby", "has no link");
+        cluster.awaitNotReady(leader, standby, "no-link");
         cluster.lab().unplug(leader);
-        cluster.awaitProblem(leader, "has no link, so clients cannot reach it; no other node can take over");
+        cluster.awaitProblem(leader, "leader-isolated", "eth0");
 
         cluster.lab().heal(leader);
-        cluster.awaitNoProblem(leader, "no other node can take over");
+        cluster.awaitNoProblem(leader, "leader-isolated");
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
     }
 }

@@ -59,12 +59,9 @@ class UpgradeLabTest {
 
             cluster.lab().install(second, newMooseFs);
             awaitRunning(second, newVersion);
-            cluster.awaitProblem(
-                    first, "from " + oldVersion + " to " + newVersion, "`mfsha switchover " + second + "`");
+            cluster.awaitProblem(first, "moosefs-upgrade", oldVersion, newVersion, "`mfsha switchover " + second + "`");
             assertThat(cluster.mfsha(first, "doctor").output())
-                    .contains(
-                            "MooseFS is being upgraded from " + oldVersion + " to " + newVersion,
-                            "`mfsha switchover " + second);
+                    .contains("[moosefs-upgrade]", "`mfsha switchover " + second);
 
             assertThat(cluster.mfsha(second, "verify").output())
                     .as(
@@ -74,7 +71,7 @@ class UpgradeLabTest {
             cluster.expectIncident("cannot replay"); // The older mfsmaster follows a newer leader.
             switchTo(second);
             workload.assertNothingLostSince(startNanos);
-            cluster.awaitProblem(second, first + " is not a hot standby", "install MooseFS " + newVersion);
+            cluster.awaitProblem(second, "standby-not-ready", first, newVersion);
             assertThat(cluster.mfsha(second, "switchover", first))
                     .as("a switchover to the node with the older mfsmaster must be refused")
                     .returns(false, result -> result.exit() == 0);
@@ -99,7 +96,7 @@ class UpgradeLabTest {
                 Await.until(
                         "the reconnection of chunkserver " + server,
                         TIMEOUT,
-                        () -> !cluster.mfsha(second, "doctor").output().matches("(?s).*not\\s+connected.*"));
+                        () -> !cluster.mfsha(second, "doctor").output().contains("[chunkservers-disconnected]"));
                 workload.awaitProgress();
             }
             upgrade("client3", "mfsmount", newMooseFs);

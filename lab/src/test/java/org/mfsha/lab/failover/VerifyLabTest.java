@@ -94,7 +94,7 @@ class VerifyLabTest extends SharedClusterTests {
                 .startsWith(standby + ": the replica matches the metadata that")
                 .endsWith("exit 0");
         assertThat(verifyWorkDirectories(standby)).isEmpty();
-        cluster.awaitNoProblem(standby, "differ");
+        cluster.awaitNoProblem(standby, "replica-differs");
     }
 
     @Test
@@ -124,7 +124,7 @@ class VerifyLabTest extends SharedClusterTests {
                 .contains("section EDGE: 1 record differs", "name is 'renamed' on this node but 'named' on the leader")
                 .endsWith("exit 6");
         cluster.awaitLog(standby, "verification found that the replica differs from the leader's metadata");
-        cluster.awaitProblem(standby, "DIFFERS", "section NODE", "a new one is being built");
+        cluster.awaitProblem(standby, "replica-differs", "NODE");
         assertThat(history(standby)).contains("DIFFERS from the metadata that " + leader);
         try (Stream<Path> archived =
                 Files.list(cluster.lab().host(standby).var("mfsha").resolve("archive"))) {
@@ -142,7 +142,7 @@ class VerifyLabTest extends SharedClusterTests {
         assertThat(verify(standby))
                 .contains("the replica matches the metadata that")
                 .endsWith("exit 0");
-        cluster.awaitNoProblem(standby, "DIFFERS");
+        cluster.awaitNoProblem(standby, "replica-differs");
     }
 
     /** In the previous tests mfssupervisor is not available, so the leader saves its metadata only on the hour. */

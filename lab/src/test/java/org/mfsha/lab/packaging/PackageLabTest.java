@@ -228,7 +228,7 @@ class PackageLabTest {
 
         assertThat(leaderMachine.run("dpkg", "--install", packagePath))
                 .contains("failover is paused", "the agent was not restarted");
-        assertThat(leaderMachine.run("mfsha", "status")).contains("the mfsha installation has changed");
+        assertThat(leaderMachine.run("mfsha", "status")).contains("[agent-outdated]");
         assertThat(leaderMachine.attempt("dpkg", "--remove", "mfsha"))
                 .satisfies(refused -> assertThat(refused.exit()).isEqualTo(1))
                 .satisfies(refused -> assertThat(refused.output()).contains("the cluster needs this node"));

@@ -74,7 +74,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(epoch);
         });
 
-        cluster.awaitProblem("w1", inodeOf("risk.log"));
+        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("risk.log"));
         assertThat(cluster.mfsha("w1", "history").output()).contains(inodeOf("risk.log"));
         assertThat(cluster.mfsha("w1", "status").output())
                 .doesNotContain("no acknowledged change was lost", "risk.log");
@@ -94,7 +94,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        cluster.awaitProblem("w1", inodeOf("late.log"));
+        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("late.log"));
     }
 
     private String inodeOf(String name) throws Exception {
@@ -116,7 +116,7 @@ class AbsentMountLabTest extends RecoveryTests {
             return cluster.awaitLeaderAbove(interim);
         });
 
-        cluster.awaitProblem("w1", inodeOf("unknown.log"));
+        cluster.awaitProblem("w1", "appends-at-risk", inodeOf("unknown.log"));
     }
 
     @Tag("long")

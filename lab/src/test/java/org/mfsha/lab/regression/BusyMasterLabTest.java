@@ -53,7 +53,7 @@ class BusyMasterLabTest extends SharedClusterTests {
         // A probe is sent only twice a second, so even a long request may go unnoticed. The leader reports this
         // problem only when a reply is overdue, which without the CPU time would have counted as a hang.
         var reported = new FutureTask<>(() -> {
-            cluster.awaitProblem(leader, "has been busy with a single request");
+            cluster.awaitProblem(leader, "master-busy");
             return true;
         });
         Thread.ofPlatform().daemon().name("status").start(reported);

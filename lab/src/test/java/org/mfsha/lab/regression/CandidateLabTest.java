@@ -68,10 +68,7 @@ class CandidateLabTest extends SharedClusterTests {
         cluster.awaitStatus(
                 "m1",
                 "that it is waiting for metadata",
-                status -> status.node("m1")
-                                .filter(node -> node.notReadyReason()
-                                        .contains("this node has no metadata, and there is no leader"))
-                                .isPresent()
+                status -> status.isNotReady("m1", "no-replica", "no metadata")
                         && status.node("w1").filter(AgentStatus.Node::reachable).isPresent());
         assertThat(cluster.lab().leader()).isEmpty();
 
@@ -84,8 +81,8 @@ class CandidateLabTest extends SharedClusterTests {
                 () -> cluster.lab().leader().isPresent()
                         || cluster.log("m2").substring(logStart).contains("not enough voters replied"));
         assertThat(cluster.lab().leader()).as(Cluster.SAFETY_VIOLATION).isEmpty();
-        cluster.awaitProblem("m2", "m1 has lost its voter state");
-        cluster.awaitProblem("m1", "m1 has lost its voter state");
+        cluster.awaitProblem("m2", "no-voter-state", "m1");
+        cluster.awaitProblem("m1", "no-voter-state", "m1");
 
         cluster.lab().powerOn("w1");
         cluster.leader();
@@ -151,16 +148,12 @@ class CandidateLabTest extends SharedClusterTests {
         try {
             cluster.awaitProblem(
                     "m1",
-                    "m2 is not a hot standby",
-                    "3.0.116 is older than the leader's " + MooseFs.selected().version());
-            cluster.lab().powerOff("m1");
-            cluster.awaitStatus(
+                    "standby-not-ready",
                     "m2",
-                    "that there is no leader",
-                    status -> status.leader().isEmpty()
-                            && status.noLeaderReason()
-                                    .filter("no node is ready to become the leader"::equals)
-                                    .isPresent());
+                    "3.0.116",
+                    String.valueOf(MooseFs.selected().version()));
+            cluster.lab().powerOff("m1");
+            cluster.awaitStatus("m2", "that there is no leader", status -> status.hasNoLeader("no-node-ready"));
             cluster.lab().powerOn("m1");
             assertThat(cluster.leader().node()).isEqualTo("m1");
         } finally {

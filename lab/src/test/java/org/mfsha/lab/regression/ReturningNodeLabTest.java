@@ -94,7 +94,7 @@ class ReturningNodeLabTest extends SharedClusterTests {
         assertThat(cluster.lab().agent(host).history())
                 .flatExtracting(takeover -> takeover.lost())
                 .anyMatch(change -> change.contains("\"/" + name + "\""));
-        cluster.awaitProblem(host, " lost in the takeover of epoch ");
+        cluster.awaitProblem(host, "changes-lost");
         Await.until("the diverged files to be quarantined", Cluster.TIMEOUT, () -> hasEntryFor(host, "archive", name));
         assertThat(cluster.leader().node(host)).get().returns("standby", AgentStatus.Node::role);
     }

@@ -33,8 +33,13 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
 
     private Finding notResponding() {
         return hasRunBefore
-                ? Finding.critical("the agent on this node does not respond", error, "run `systemctl status mfsha`")
-                : Finding.note(
+                ? new Finding(
+                        ProblemId.AGENT_NOT_RESPONDING,
+                        "the agent on this node does not respond",
+                        error,
+                        "run `systemctl status mfsha`")
+                : new Finding(
+                        ProblemId.AGENT_NOT_STARTED,
                         "the agent has not run on this node yet",
                         "the clocks, keys and settings of the other nodes can only be checked while the agents are running",
                         "fix all critical findings, then run `systemctl enable --now mfsha`");
@@ -45,7 +50,7 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
         status.noLeaderReason().ifPresent(reason -> {
             boolean beforeFirstLeader = status.epoch() == 0;
             findings.add(new Finding(
-                    beforeFirstLeader ? Severity.WARNING : Severity.CRITICAL,
+                    beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER,
                     beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
                     reason,
                     ""));
@@ -54,14 +59,14 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                 .filter(takeover -> takeover.reason().equals(TakeoverRecord.COLD_START))
                 .filter(takeover ->
                         takeover.startedAt().plus(COLD_START_REPORT_PERIOD).isAfter(Instant.now()))
-                .ifPresent(takeover -> findings.add(Finding.note(
+                .ifPresent(takeover -> findings.add(new Finding(
+                        ProblemId.COLD_START,
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
                         "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
                                 + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
                         "see " + Guide.TROUBLESHOOTING.section("After a power failure"))));
         for (Problem problem : status.problems()) {
-            Severity severity = problem.id() == ProblemId.NO_HOT_STANDBY ? Severity.CRITICAL : Severity.WARNING;
-            findings.add(new Finding(severity, problem.message(), "", "", Optional.of(problem.id())));
+            findings.add(new Finding(problem.id(), problem.message(), "", ""));
         }
         return findings;
     }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Checks that the host's network configuration does not assign the virtual IP at boot. Such an entry is typically left
@@ -68,7 +69,8 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
     @Override
     public List<Finding> findings() {
         return files.stream()
-                .map(file -> Finding.warning(
+                .map(file -> new Finding(
+                        ProblemId.VIRTUAL_IP_AT_BOOT,
                         file + " assigns the virtual IP " + virtualIp.getHostAddress() + " to this host at boot",
                         "after a reboot two hosts would have the virtual IP, and clients could reach the wrong one until the agent removes it",
                         "remove the address from that file, but do not remove it from the interface yet"))

@@ -5,6 +5,7 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
@@ -46,7 +47,8 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
     public List<Finding> findings() {
         return unreachable.isEmpty()
                 ? List.of()
-                : List.of(Finding.warning(
+                : List.of(new Finding(
+                        ProblemId.CHUNKSERVERS_UNREACHABLE,
                         "this host cannot connect to some chunkservers: " + String.join(", ", unreachable),
                         "after a takeover, it cannot verify their deletions, and has to disconnect them briefly",
                         "allow all candidates to connect to these ports"));

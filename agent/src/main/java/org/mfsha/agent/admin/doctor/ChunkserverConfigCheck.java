@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -77,7 +78,8 @@ public record ChunkserverConfigCheck(
         if (virtualIp.isPresent()
                 && !resolved.equals(virtualIp)
                 && !host.equals(NameResolutionCheck.DEFAULT_MASTER_HOST)) {
-            findings.add(Finding.critical(
+            findings.add(new Finding(
+                    ProblemId.MASTER_HOST_WRONG,
                     cfg + " has MASTER_HOST = " + host + ", which does not resolve to the virtual IP "
                             + virtualIp.get().getHostAddress(),
                     "this service cannot find the leader",
@@ -87,7 +89,8 @@ public record ChunkserverConfigCheck(
         }
         String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
         if (!seconds.equals("1")) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.RECONNECTION_DELAY,
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
@@ -95,20 +98,23 @@ public record ChunkserverConfigCheck(
                     "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
         }
         dataPort.filter(port -> !port.equals(Integer.toString(ChunkserverList.DEFAULT_PORT)))
-                .ifPresent(port -> findings.add(Finding.warning(
+                .ifPresent(port -> findings.add(new Finding(
+                        ProblemId.CHUNKSERVER_PORT,
                         cfg + " has CSSERV_LISTEN_PORT = " + port,
                         "if this host is lost, the other nodes do not reset their connections to that port, and writes can wait for 80 s",
                         "use the default port " + ChunkserverList.DEFAULT_PORT
                                 + " for a chunkserver on a node, then restart it")));
         if (skipsFsync) {
-            findings.add(Finding.note(
+            findings.add(new Finding(
+                    ProblemId.CHUNKSERVER_FSYNC,
                     cfg + " does not enable " + FSYNC_KEY,
                     "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
                     "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + reload
                             + "`"));
         }
         if (!hasStableSourceAddress) {
-            findings.add(Finding.critical(
+            findings.add(new Finding(
+                    ProblemId.BIND_HOST_MISSING,
                     cfg + " does not set BIND_HOST",
                     "while this host is the leader, this service connects from the virtual IP, so the next leader sees it under a different address",
                     "set BIND_HOST in that file to this host's own address, then restart the service"));

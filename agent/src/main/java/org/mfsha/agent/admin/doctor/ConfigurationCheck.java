@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
@@ -33,12 +34,15 @@ public record ConfigurationCheck(List<ConfigProblem> problems, String electionSu
 
     @Override
     public List<Finding> findings() {
-        return problems.stream()
-                .map(problem -> new Finding(
-                        problem.critical() ? Severity.CRITICAL : Severity.WARNING,
-                        problem.location() + ": " + problem.message(),
-                        "",
-                        problem.remedy()))
-                .toList();
+        return problems.stream().map(ConfigurationCheck::finding).toList();
+    }
+
+    /** Returns the finding for an error or warning in {@code mfsha.cfg}. */
+    public static Finding finding(ConfigProblem problem) {
+        return new Finding(
+                problem.critical() ? ProblemId.AGENT_CONFIG_ERROR : ProblemId.AGENT_CONFIG_PROBLEM,
+                problem.location() + ": " + problem.message(),
+                "",
+                problem.remedy());
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -108,7 +109,8 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     private Stream<Finding> refusedMounts(Inet4Address host) {
         return mounts.stream()
                 .filter(mount -> !isAdmitted(mount.address()))
-                .map(mount -> Finding.warning(
+                .map(mount -> new Finding(
+                        ProblemId.CONTAINER_NOT_EXPORTED,
                         file + " admits this host (" + host.getHostAddress() + ") but not the mount in its container "
                                 + mount.address().getHostAddress(),
                         "while this node is the leader, the connection is not masqueraded and mfsmaster refuses it",

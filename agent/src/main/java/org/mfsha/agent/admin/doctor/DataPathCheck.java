@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Checks that other users cannot access mfsha's data directory, whose metadata contains the names of all files in
@@ -29,7 +30,8 @@ record DataPathCheck(Path dataPath, boolean worldAccessible) implements Check {
     @Override
     public List<Finding> findings() {
         return worldAccessible
-                ? List.of(Finding.warning(
+                ? List.of(new Finding(
+                        ProblemId.DATA_PATH_ACCESSIBLE,
                         dataPath + " is accessible to all users of this host",
                         "they can read the names of all files stored in MooseFS",
                         "chmod o= " + dataPath))

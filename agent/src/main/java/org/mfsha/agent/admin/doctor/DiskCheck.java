@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 
 /**
@@ -36,14 +37,16 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
         long needed = COPIES * metadataBytes + SPARE_BYTES;
         long growth = Math.max(0, archiveMaxBytes - archiveBytes);
         if (freeBytes < needed) {
-            findings.add(Finding.critical(
+            findings.add(new Finding(
+                    ProblemId.DISK_TOO_SMALL,
                     free,
                     "with " + ByteSize.format(metadataBytes)
                             + " of metadata, rebuilding or verifying a replica temporarily needs "
                             + ByteSize.format(needed),
                     "free up disk space, or move DATA_PATH to a larger disk"));
         } else if (freeBytes < needed + growth) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.ARCHIVE_MAY_FILL_DISK,
                     free,
                     "the archive can still grow by " + ByteSize.format(growth) + " before its oldest files are deleted",
                     "set ARCHIVE_MAX_SIZE = "

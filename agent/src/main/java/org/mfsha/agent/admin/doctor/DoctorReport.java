@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Severity;
 
 /**
  * The combined result of all doctor checks: the findings, most severe first, and the checks that passed. Immutable.
@@ -24,19 +28,28 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
         passed = List.copyOf(passed);
     }
 
-    /** Evaluates the given checks and combines their findings. */
+    /**
+     * Evaluates the given checks and combines their findings. The agent runs some of the doctor's checks too, so its
+     * problems are left out if another check reports their ID, which that check does in more detail.
+     */
     public static DoctorReport of(List<Check> checks) {
-        Map<String, Finding> byMessage = new LinkedHashMap<>();
+        Set<ProblemId> foundByDoctor = checks.stream()
+                .filter(check -> !(check instanceof AgentCheck))
+                .flatMap(check -> check.findings().stream())
+                .map(Finding::id)
+                .collect(Collectors.toSet());
+        List<Finding> findings = new ArrayList<>();
         List<String> passed = new ArrayList<>();
         for (Check check : checks) {
             List<Finding> found = check.findings();
             if (found.isEmpty() && !passed.contains(check.subject())) {
                 passed.add(check.subject());
             }
-            found.forEach(finding -> byMessage.merge(finding.toMessage(), finding, Finding::withIdOf));
+            found.stream()
+                    .filter(finding -> !(check instanceof AgentCheck && foundByDoctor.contains(finding.id())))
+                    .forEach(findings::add);
         }
-        List<Finding> findings = new ArrayList<>(byMessage.values());
-        findings.sort(Comparator.comparing(Finding::severity));
+        findings.sort(Comparator.comparing(finding -> finding.id().impact()));
         return new DoctorReport(findings, passed);
     }
 
@@ -50,7 +63,7 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
         StringBuilder text = new StringBuilder();
         for (Finding finding : findings) {
             text.append(String.format(Locale.ROOT, "%-9s ", finding.severity()));
-            appendWrapped(text, finding.id().map(id -> "[" + id.label() + "] ").orElse("") + finding.summary());
+            appendWrapped(text, "[" + finding.id().label() + "] " + finding.summary());
             for (String line : finding.detail().lines().toList()) {
                 text.append(MARGIN);
                 appendWrapped(text, line);

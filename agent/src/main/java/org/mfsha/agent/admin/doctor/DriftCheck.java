@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
 
 /**
@@ -37,7 +38,7 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
         }
         String remedyPrefix = reference.node().equals(localNode) ? "" : "on " + reference.node() + ": ";
         return Optional.of(new Finding(
-                file == SettingsFile.EXPORTS ? Severity.CRITICAL : Severity.WARNING,
+                file == SettingsFile.EXPORTS ? ProblemId.EXPORTS_DIFFER : ProblemId.MOOSEFS_SETTINGS_DIFFER,
                 file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
                 consequence(file) + "\n" + difference(expected, actual),
                 remedyPrefix + "mfsha apply"));

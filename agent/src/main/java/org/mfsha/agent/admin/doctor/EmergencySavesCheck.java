@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.EmergencySaves;
 import org.mfsha.agent.workers.Failures;
@@ -41,7 +42,8 @@ public record EmergencySavesCheck(List<Path> files) implements Check {
     @Override
     public List<Finding> findings() {
         return files.stream()
-                .map(file -> Finding.warning(
+                .map(file -> new Finding(
+                        ProblemId.EMERGENCY_METADATA,
                         "mfsmaster could not save its metadata to its data directory and instead wrote "
                                 + ByteSize.format(file.toFile().length()) + " to " + file,
                         "the disk was full, or mfsmaster's user did not own the directory; mfsha does not need this file",

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
 
 /**
@@ -28,7 +29,8 @@ public record ExportsCheck(Path file, int entries) implements Check {
     public List<Finding> findings() {
         return entries > 0
                 ? List.of()
-                : List.of(Finding.critical(
+                : List.of(new Finding(
+                        ProblemId.EXPORTS_MISSING,
                         file + " is missing or empty",
                         "mfsmaster does not start without at least one export",
                         "copy the file from the host of the current master"));

@@ -1,41 +1,34 @@
 package org.mfsha.agent.admin.doctor;
 
-import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Severity;
 
 /**
  * A problem or note that a doctor check reports to the operator. Immutable.
  *
+ * @param severity follows from the ID
  * @param summary the condition that was found
  * @param detail its consequence or explanation; may have several lines, or be empty
  * @param remedy the action that the operator should take, preferably a command; may be empty
- * @param id the ID under which {@code mfsha status} lists the same problem; empty if it does not list it
  */
-public record Finding(Severity severity, String summary, String detail, String remedy, Optional<ProblemId> id) {
-    /** Creates a finding without an ID. */
-    public Finding(Severity severity, String summary, String detail, String remedy) {
-        this(severity, summary, detail, remedy, Optional.empty());
+public record Finding(ProblemId id, Severity severity, String summary, String detail, String remedy) {
+    /** Takes the severity from the table. It is a component only so that the JSON output has it. */
+    public Finding {
+        severity = id.severity();
     }
 
-    /** Returns this finding with the ID of another report of the same condition, unless it already has an ID. */
-    Finding withIdOf(Finding duplicate) {
-        return new Finding(severity, summary, detail, remedy, id.or(duplicate::id));
-    }
-
-    static Finding critical(String summary, String detail, String remedy) {
-        return new Finding(Severity.CRITICAL, summary, detail, remedy);
-    }
-
-    static Finding warning(String summary, String detail, String remedy) {
-        return new Finding(Severity.WARNING, summary, detail, remedy);
-    }
-
-    static Finding note(String summary, String detail, String remedy) {
-        return new Finding(Severity.NOTE, summary, detail, remedy);
+    Finding(ProblemId id, String summary, String detail, String remedy) {
+        this(id, id.severity(), summary, detail, remedy);
     }
 
     /** Formats the finding as a single message for {@code mfsha status} and the log. */
     public String toMessage() {
         return summary + (detail.isEmpty() ? "" : ": " + detail) + (remedy.isEmpty() ? "" : "; " + remedy);
+    }
+
+    /** Returns the finding as {@code mfsha status} lists it. */
+    public Problem toProblem() {
+        return id.problem(toMessage());
     }
 }

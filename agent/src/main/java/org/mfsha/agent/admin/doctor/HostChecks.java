@@ -112,19 +112,19 @@ public final class HostChecks {
         }
     }
 
-    /**
-     * Collects the checks that apply only to candidates. docs/quick-start.md lists the first subjects in this order.
-     */
+    /** Collects the checks that apply only to candidates. */
     private void collectCandidateChecks() {
         Path cfg = config.master().cfg();
         tryCheck("kernel", () -> KernelCheck.ofThisHost());
         checks.add(MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress()));
         tryCheck("exports", () -> ExportsCheck.of(cfg));
-        String self = config.cluster().self().name();
-        tryCheck(
-                "mfsmaster",
-                () -> VersionsCheck.ofHost(
-                        self, MasterProgram.version(config.master().program())));
+        if (!agentState.isRunning()) { // Otherwise ClusterChecks covers the versions of all candidates.
+            String self = config.cluster().self().name();
+            tryCheck(
+                    "mfsmaster",
+                    () -> VersionsCheck.ofHost(
+                            self, MasterProgram.version(config.master().program())));
+        }
         config.virtualIpAddresses()
                 .forEach(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
         checks.add(SourceAddressCheck.of(config));

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.net.InterfaceAddresses;
 
 /**
@@ -29,7 +30,8 @@ public record KernelCheck(boolean nonlocalBind, Map<KernelFeature, String> missi
         List<Finding> findings = new ArrayList<>();
         if (nonlocalBind) {
             findings.add(
-                    Finding.critical(
+                    new Finding(
+                            ProblemId.NONLOCAL_BIND,
                             "net.ipv4.ip_nonlocal_bind is 1 on this host",
                             "mfsmaster could listen on the virtual IP while this host does not hold it",
                             "run `sysctl -w net.ipv4.ip_nonlocal_bind=0`, and check /etc/sysctl.d for a file that enables the setting"));

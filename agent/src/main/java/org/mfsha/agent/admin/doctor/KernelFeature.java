@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.Capability;
 import org.mfsha.linux.ProcessExit;
@@ -85,49 +86,62 @@ public enum KernelFeature {
         String cause = " (" + error + ")";
         return switch (this) {
             case NET_ADMIN ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.CAPABILITY_MISSING,
                         "mfsha may not configure the network" + cause,
                         "this node cannot add the virtual IP or firewall rules",
                         "run mfsha as root; give a container the capability NET_ADMIN");
             case NET_RAW ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.CAPABILITY_MISSING,
                         "mfsha may not send raw packets" + cause,
                         "this node cannot announce the virtual IP or make clients reconnect",
                         "run mfsha as root; give a container the capability NET_RAW");
             case PIDFD ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.KERNEL_FEATURE_MISSING,
                         "could not open a process file descriptor" + cause,
                         "the guard cannot supervise mfsmaster",
                         "use Linux 5.3 or later, and allow pidfd_open and pidfd_send_signal in any seccomp profile");
             case SOCKET_DIAGNOSTICS ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.KERNEL_FEATURE_MISSING,
                         "could not list the listening sockets" + cause,
                         "a takeover cannot check whether mfsmaster is listening",
                         "run `modprobe tcp_diag`, or use a kernel with CONFIG_INET_TCP_DIAG");
             case NFT_PROGRAM ->
-                Finding.critical("could not run nft" + cause, NO_FIREWALL, "install the package nftables");
+                new Finding(
+                        ProblemId.NFTABLES_UNUSABLE,
+                        "could not run nft" + cause,
+                        NO_FIREWALL,
+                        "install the package nftables");
             case NF_TABLES ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.NFTABLES_UNUSABLE,
                         "the kernel does not support nftables" + cause,
                         NO_FIREWALL,
                         "run `modprobe nf_tables`, or use a kernel with CONFIG_NF_TABLES_INET");
             case NFT_REJECT ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.NFTABLES_UNUSABLE,
                         "nftables cannot reset TCP connections" + cause,
                         "the clients of an adopted mfsmaster would not reconnect",
                         "run `modprobe nft_reject_inet`, or use a kernel with CONFIG_NFT_REJECT_INET");
             case FIREWALL_RULES ->
-                Finding.critical(
+                new Finding(
+                        ProblemId.NFTABLES_UNUSABLE,
                         "nft rejects mfsha's rules" + cause,
                         NO_FIREWALL,
                         "use nftables 0.9.8 or later and Linux 5.10 or later; an older host can still be a witness");
             case TRANSPARENT_PROXY ->
-                Finding.warning(
+                new Finding(
+                        ProblemId.PROXY_UNSUPPORTED,
                         "the recovery proxy cannot use the clients' addresses" + cause,
                         "after a takeover by this node, clients stall until all chunks are registered, and concurrent appends can overwrite each other",
                         "run `modprobe nft_ct`, or use a kernel with CONFIG_NFT_CT and CONFIG_IP_MULTIPLE_TABLES");
             case PACKET_QUEUE ->
-                Finding.warning(
+                new Finding(
+                        ProblemId.PACKET_QUEUE_MISSING,
                         "synchronous replication cannot hold replies" + cause,
                         "while this node is the leader, a host loss can lose the most recent changes and chunk copies;"
                                 + " with SYNCHRONOUS = strict, clients are blocked",

@@ -5,6 +5,7 @@ import java.util.List;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 
 /**
@@ -32,11 +33,12 @@ record KeyCheck(String fingerprint, boolean rotating, String error) implements C
     @Override
     public List<Finding> findings() {
         if (rotating) {
-            return List.of(Finding.warning(
+            return List.of(new Finding(
+                    ProblemId.KEY_ROTATION_UNFINISHED,
                     "the rotation of the cluster key is not finished",
                     "the old key still grants access to this node",
                     "run `mfsha rotate-key finish`"));
         }
-        return error.isEmpty() ? List.of() : List.of(Finding.critical(error, "", ""));
+        return error.isEmpty() ? List.of() : List.of(new Finding(ProblemId.KEY_UNUSABLE, error, "", ""));
     }
 }

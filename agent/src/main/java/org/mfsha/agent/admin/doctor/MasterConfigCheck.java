@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.workers.Failures;
@@ -44,7 +45,8 @@ public record MasterConfigCheck(
     @Override
     public List<Finding> findings() {
         if (file.isEmpty()) {
-            return List.of(Finding.critical(
+            return List.of(new Finding(
+                    ProblemId.MASTER_CONFIG_ERROR,
                     "could not read " + cfg + " (" + readError + ")",
                     "mfsmaster cannot be started without this file",
                     ""));
@@ -52,19 +54,22 @@ public record MasterConfigCheck(
         List<Finding> findings = new ArrayList<>();
         file.get()
                 .overlongLine()
-                .ifPresent(line -> findings.add(Finding.critical(
+                .ifPresent(line -> findings.add(new Finding(
+                        ProblemId.MASTER_CONFIG_ERROR,
                         cfg + ":" + line + " is longer than " + MasterConfigFile.MAX_LINE_LENGTH + " characters",
                         "the agent does not accept this file",
                         "shorten the line")));
         if (!configuredPorts(file.get()).equals(ports.toString())) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.MASTER_CONFIG_PROBLEM,
                     "the ports in " + cfg + " have changed since the agent on this node was started",
                     "the agent continues to use " + ports,
                     "revert the change, or see " + Guide.OPERATIONS.section("Use other ports")));
         }
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.MASTER_CONFIG_PROBLEM,
                     cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
                     "standbys cannot replicate from that address, so mfsmaster instead serves the metadata at "
                             + metaloggers.effective(),

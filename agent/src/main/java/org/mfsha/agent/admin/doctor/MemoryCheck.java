@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.MemoryRequirement;
 
@@ -37,13 +38,15 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
         if (!need.isMet()) {
-            findings.add(Finding.critical(
+            findings.add(new Finding(
+                    ProblemId.MEMORY_TOO_SMALL,
                     "a second mfsmaster needs " + ByteSize.format(need.neededBytes()) + " of memory, but only "
                             + ByteSize.format(need.availableBytes()) + " is available",
                     "the kernel may kill the serving mfsmaster when a new replica is loaded on this host",
                     "add memory, or stop other services on this host"));
         } else if (need.availableBytes() < need.neededBytes() * GROWTH_MARGIN) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.MEMORY_LOW,
                     "there is barely enough memory for a second mfsmaster (" + ByteSize.format(need.neededBytes())
                             + " needed, " + ByteSize.format(need.availableBytes()) + " available)",
                     "if the metadata grows by a quarter, a new replica cannot be loaded next to the serving mfsmaster",
@@ -51,7 +54,8 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
         }
         if (forkMayFail) {
             findings.add(
-                    Finding.warning(
+                    new Finding(
+                            ProblemId.FORK_MAY_FAIL,
                             "mfsmaster uses about half of this host's memory or more, and vm.overcommit_memory is not 1",
                             "the kernel may refuse the fork for the hourly metadata save; mfsmaster then saves in the foreground, which blocks all clients",
                             "run `sysctl -w vm.overcommit_memory=1`, as MooseFS recommends, and add the setting to /etc/sysctl.d"));

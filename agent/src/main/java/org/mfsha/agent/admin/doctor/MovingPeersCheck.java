@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Finds chunkservers and mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's host if the
@@ -19,13 +20,15 @@ record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) imp
         List<Finding> findings = new ArrayList<>();
         if (serving.chunkservers().servers().stream()
                 .anyMatch(server -> server.connected() && isVirtual(server.address()))) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.CHUNKSERVER_USES_VIRTUAL_IP,
                     "a chunkserver on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, which can delay reads and writes of its chunks",
                     "set BIND_HOST in its mfschunkserver.cfg to that host's own address, then restart it"));
         }
         if (serving.clients().clients().stream().anyMatch(client -> isVirtual(client.address()))) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.MOUNT_USES_VIRTUAL_IP,
                     "a mount on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, waits for a timeout, and fails unless the exports allow its new address",
                     "allow that host's own address in mfsexports.cfg, and mount again with `-o mfsbind=ADDRESS`"));

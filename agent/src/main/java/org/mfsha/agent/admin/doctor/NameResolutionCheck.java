@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Checks that the host name {@code mfsmaster}, which clients and chunkservers connect to by default, resolves to the
@@ -28,7 +29,8 @@ public record NameResolutionCheck(Optional<Inet4Address> resolved, Inet4Address 
         String summary = resolved.map(other -> "the name " + DEFAULT_MASTER_HOST + " resolves to "
                         + other.getHostAddress() + " on this host instead of the virtual IP " + address)
                 .orElse("the name " + DEFAULT_MASTER_HOST + " does not resolve on this host");
-        return List.of(Finding.warning(
+        return List.of(new Finding(
+                ProblemId.MASTER_NAME_WRONG,
                 summary,
                 "clients, chunkservers and metaloggers that use this name cannot find the leader",
                 "make the name resolve to " + address + " on every host, either in DNS or with `echo '" + address + " "

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.net.Listeners.Listener;
 
 /**
@@ -30,7 +31,8 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
         List<Finding> findings = new ArrayList<>();
         listeners.stream()
                 .filter(listener -> listener.port() == agentPort)
-                .forEach(listener -> findings.add(Finding.critical(
+                .forEach(listener -> findings.add(new Finding(
+                        ProblemId.AGENT_PORT_IN_USE,
                         "port " + agentPort + " is already in use by " + listener,
                         "the agents need this port to communicate with each other",
                         "stop that process, or set a different AGENT_PORT on every node")));
@@ -43,7 +45,8 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
                     .map(listener -> Integer.toString(listener.port()))
                     .collect(Collectors.joining(", "));
             findings.add(
-                    Finding.critical(
+                    new Finding(
+                            ProblemId.MASTER_PORTS_IN_USE,
                             "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
                             "mfsha needs these ports for its own mfsmaster, and it cannot adopt that process because it is not an mfsmaster running in MASTER_DATA_PATH",
                             "stop the process (`systemctl mask --now moosefs-master`), or correct MASTER_DATA_PATH if the process is the file system's current master"));

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ClientList;
@@ -30,7 +31,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
         if (master.savedInForeground()) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.FOREGROUND_SAVE,
                     "the serving mfsmaster could not save its metadata in the background",
                     "all clients were blocked while it saved in the foreground, and will be blocked again at the next save",
                     "add memory to its host, or allow memory overcommit there with `sysctl vm.overcommit_memory=1`"));
@@ -40,20 +42,23 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
                 .map(Chunkserver::address)
                 .collect(Collectors.joining(", "));
         if (!missing.isEmpty()) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.CHUNKSERVERS_DISCONNECTED,
                     "some chunkservers are not connected: " + missing,
                     "data stored only on these chunkservers cannot be read",
                     "start them, and check that MASTER_HOST in their mfschunkserver.cfg resolves to the virtual IP"));
         }
         if (endangeredChunks > 0) {
-            findings.add(Finding.note(
+            findings.add(new Finding(
+                    ProblemId.CHUNKS_ENDANGERED,
                     endangeredChunks + " chunks that should have several copies have only one",
                     "clients that need these chunks will block or get errors if the chunkserver with the only copy is restarted or fails",
                     "wait until MooseFS has replicated them before you restart a chunkserver"));
         }
         Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
         if (!newer.isEmpty()) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.CHUNKSERVERS_NEWER,
                     "some chunkservers are newer than mfsmaster " + master.version() + ": " + String.join(", ", newer),
                     "MooseFS requires the masters to be upgraded before the chunkservers",
                     "install the chunkservers' MooseFS version on all candidates"));
@@ -73,7 +78,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
             return Optional.empty();
         }
         boolean serversNext = !servers.isEmpty();
-        return Optional.of(Finding.note(
+        return Optional.of(new Finding(
+                ProblemId.PEERS_OLDER,
                 (serversNext ? "some chunkservers" : "some clients") + " are older than mfsmaster " + master.version()
                         + ": " + String.join(", ", serversNext ? servers : hosts),
                 "they still work, but mfsmaster may not use features that they lack, such as erasure coding",

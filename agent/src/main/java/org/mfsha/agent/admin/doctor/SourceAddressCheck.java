@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 
 /**
@@ -47,7 +48,8 @@ record SourceAddressCheck(List<String> refused) implements Check {
     @Override
     public List<Finding> findings() {
         return refused.stream()
-                .map(source -> Finding.warning(
+                .map(source -> new Finding(
+                        ProblemId.SOURCE_ADDRESS_REFUSED,
                         "mfssupervisor connects to another candidate from " + source
                                 + ", which is not this node's address",
                         "the leader refuses its requests to save the metadata, so a verification has to use the hourly save",

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.linux.net.TcpConnections;
@@ -79,7 +80,8 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
         return peers.isEmpty()
                 ? List.of()
                 : List.of(
-                        Finding.warning(
+                        new Finding(
+                                ProblemId.PEERS_STRANDED,
                                 "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
                                         + ", or some metaloggers are not listed in METALOGGERS",
                                 "they will hang after the adoption, because mfsmaster then listens only on the virtual IP:\n"

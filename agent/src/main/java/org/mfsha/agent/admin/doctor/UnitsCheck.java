@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Checks that systemd will start the agent at the next boot, and will not start an unmanaged mfsmaster.
@@ -120,19 +121,22 @@ public record UnitsCheck(
     @Override
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
-        enabledMasterUnit.ifPresent(name -> findings.add(Finding.critical(
+        enabledMasterUnit.ifPresent(name -> findings.add(new Finding(
+                ProblemId.MASTER_UNIT_ENABLED,
                 "systemd will start an unmanaged mfsmaster on this host at the next boot, in addition to mfsha's",
                 "that mfsmaster would serve outdated metadata or occupy the ports",
                 mask(name))));
         if (masterStartsAfterRemoval) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.MASTER_UNIT_UNMASKED,
                     "systemd would start an mfsmaster on this host once mfsha is disabled or removed, because DATA_PATH is not "
                             + DEFAULT_DATA_PATH,
                     "that mfsmaster would serve outdated metadata",
                     mask(MASTER_UNIT)));
         }
         if (agentInstalled && !agentEnabled) {
-            findings.add(Finding.warning(
+            findings.add(new Finding(
+                    ProblemId.AGENT_UNIT_DISABLED,
                     "systemd will not start mfsha on this host at the next boot",
                     "this node would not rejoin the cluster after a reboot",
                     "systemctl enable --now " + unit));

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -65,7 +66,8 @@ public record VersionsCheck(
         untested().ifPresent(findings::add);
         leaderVersion()
                 .ifPresent(leaderVersion -> names(installed, version -> version.compareTo(leaderVersion) < 0)
-                        .ifPresent(older -> findings.add(Finding.critical(
+                        .ifPresent(older -> findings.add(new Finding(
+                                ProblemId.MOOSEFS_OUTDATED,
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
                                 "an older mfsmaster cannot read the metadata of a newer one, so these nodes cannot take over",
@@ -90,7 +92,8 @@ public record VersionsCheck(
         Map<String, MooseVersion> standbys = new TreeMap<>(running);
         standbys.remove(leaderName);
         Optional<String> remaining = names(standbys, other -> !other.equals(version));
-        return Optional.of(Finding.warning(
+        return Optional.of(new Finding(
+                ProblemId.MOOSEFS_UPGRADE,
                 "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
                         + ", which is already running on " + upgraded,
                 "the upgrade cannot be rolled back once an upgraded node becomes the leader, because older versions cannot read its metadata",
@@ -112,7 +115,8 @@ public record VersionsCheck(
         return untestedNodes.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        Finding.note(
+                        new Finding(
+                                ProblemId.MOOSEFS_UNTESTED,
                                 subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
                                 "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
                                 "check for a newer mfsha release, and test this combination on a non-production cluster first"));

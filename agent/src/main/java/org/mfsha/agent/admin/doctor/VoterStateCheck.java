@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Checks that the voter state is on persistent storage and therefore survives a reboot. Applies to all nodes, including
@@ -33,7 +34,8 @@ record VoterStateCheck(Path dataPath, String fileSystem) implements Check {
     public List<Finding> findings() {
         return IN_MEMORY.contains(fileSystem)
                 ? List.of(
-                        Finding.critical(
+                        new Finding(
+                                ProblemId.VOTER_STATE_VOLATILE,
                                 dataPath + " is on an in-memory file system (" + fileSystem + ")",
                                 "this node would lose its voter state on reboot, which could allow two masters to serve at the same time",
                                 "stop the agent, move the directory to a disk, and set DATA_PATH in mfsha.cfg to the new location"))

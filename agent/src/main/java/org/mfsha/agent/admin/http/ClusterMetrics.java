@@ -11,6 +11,8 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ProgramVersion;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 
 /**
@@ -37,10 +39,12 @@ final class ClusterMetrics {
             gauges(
                     "mfsha_degraded",
                     "1 if this node is degraded for the given cause, otherwise 0. A takeover by a degraded node, or one that needs its vote, would be slow or harm clients.",
-                    snapshot -> ProblemId.degradations().stream()
+                    snapshot -> Stream.of(ProblemId.values())
+                            .filter(id -> id.scope() == Scope.DEGRADATION)
                             .map(cause -> Sample.of(oneIf(snapshot.self().degradations().stream()
                                             .anyMatch(degradation -> degradation.cause() == cause)))
-                                    .withLabel("cause", cause.label()))
+                                    .withLabel("cause", cause.label())
+                                    .withLabel("severity", RecordJson.label(cause.severity())))
                             .toList()),
             gauges(
                     "mfsha_replication_lag_entries",
@@ -96,9 +100,13 @@ final class ClusterMetrics {
                             .toList()),
             gauges(
                     "mfsha_problems",
-                    "Number of problems with the given ID that `mfsha status` reports on this node.",
+                    "Number of problems with the given ID, severity and impact in `mfsha status` on this node.",
                     snapshot -> Stream.of(ProblemId.values())
-                            .map(id -> Sample.of(countProblems(snapshot, id)).withLabel("id", id.label()))
+                            .filter(id -> id.scope() != Scope.DOCTOR)
+                            .map(id -> Sample.of(countProblems(snapshot, id))
+                                    .withLabel("id", id.label())
+                                    .withLabel("severity", RecordJson.label(id.severity()))
+                                    .withLabel("impact", RecordJson.label(id.impact())))
                             .toList()),
             gauges(
                     "mfsha_peer_reachable",

@@ -2,12 +2,13 @@ package org.mfsha.agent.admin.http;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 
 /** Evaluates the health checks used by load balancers and monitoring systems. Has no side effects. */
@@ -19,13 +20,6 @@ final class Health {
     static final long STALL_TIMEOUT_MILLIS = 5_000;
 
     private static final String CANDIDATE = "candidate";
-    private static final Set<ProblemId> STALLS_CLIENTS = Set.of(
-            ProblemId.CLIENT_PATH,
-            ProblemId.VIRTUAL_IP_UNREACHABLE,
-            ProblemId.CLIENTS_BLOCKED,
-            ProblemId.MASTER_HUNG,
-            ProblemId.ADDRESS_MISSING,
-            ProblemId.LEADER_ISOLATED);
 
     /**
      * The result of a health check.
@@ -122,14 +116,15 @@ final class Health {
         if (!snapshot.self().kind().equals(CANDIDATE)) {
             return witness(snapshot);
         }
+        // A critical degradation would stall the clients of a standby too, once it has taken over.
         Optional<String> stall = Stream.concat(
                         snapshot.self().degradations().stream()
-                                .map(found -> found.cause().problem(found.message())),
+                                .filter(found -> found.cause().severity() == Severity.CRITICAL)
+                                .map(Degradation::message),
                         snapshot.status().problems().stream()
-                                .filter(problem -> snapshot.isLeader()
-                                        && !ProblemId.degradations().contains(problem.id())))
-                .filter(problem -> STALLS_CLIENTS.contains(problem.id()))
-                .map(Problem::message)
+                                .filter(problem ->
+                                        snapshot.isLeader() && problem.id().impact() == Impact.OUTAGE)
+                                .map(Problem::message))
                 .findFirst();
         if (stall.isPresent()) {
             return Result.fail(snapshot.self().name() + " cannot serve clients: " + stall.get());

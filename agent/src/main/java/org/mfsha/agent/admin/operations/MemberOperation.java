@@ -22,6 +22,7 @@ import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.ResultId;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -201,7 +202,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                                     : " --" + node.kind().label())
                             + " | ssh root@" + host + " mfsha join\n"
                             + "  ssh root@" + host + " systemctl enable --now mfsha\n"
-                            + "Then run this command again");
+                            + "Then run this command again" + ResultId.NO_HEARTBEAT.tag());
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {

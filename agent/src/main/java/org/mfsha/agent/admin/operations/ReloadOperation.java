@@ -16,6 +16,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.ResultId;
 
 /**
  * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file and the key file. Either all changes take effect, or,
@@ -56,6 +57,7 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
             return changes.isEmpty()
                     ? "no settings have changed in " + reloaded.source().file()
                             + "; to apply changes to the MooseFS configuration files, run `mfsha apply`"
+                            + ResultId.UNCHANGED.tag()
                     : String.join(", ", changes);
         } catch (ConfigException | KeyException e) {
             throw new OperationException("nothing was changed:\n" + e.getMessage());

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -93,13 +95,14 @@ public final class ReadinessMonitor implements AutoCloseable {
         repeat("path-probe", monitor::check);
     }
 
-    /** Starts to pass those of this node's problems that {@linkplain ProblemId#concernsAllNodes concern all nodes} to them. */
+    /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others, the most urgent first. */
     public void share(Supplier<List<Problem>> problems) {
         repeat(
                 "share-problems",
                 INTERVAL.multipliedBy(4),
                 () -> sharedProblems = problems.get().stream()
-                        .filter(problem -> problem.id().concernsAllNodes())
+                        .filter(problem -> problem.id().scope() == Scope.SHARED)
+                        .sorted(Comparator.comparing(problem -> problem.id().impact()))
                         .toList());
     }
 

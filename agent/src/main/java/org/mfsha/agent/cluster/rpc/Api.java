@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.NewClusterPreview;
+import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
@@ -27,9 +28,12 @@ public final class Api {
     /** The request of every operation that has no arguments. */
     public static final Empty EMPTY = new Empty();
 
+    /** The request of {@link #STATUS}. */
+    public static final Release THIS_RELEASE = new Release(Optional.of(ProgramVersion.get()));
+
     // Executed by the local agent.
 
-    public static final OperationType<Empty, Status> STATUS = ofRecord("status", Empty.class, Status.class);
+    public static final OperationType<Release, Status> STATUS = ofRecord("status", Release.class, Status.class);
     public static final OperationType<Empty, List<TakeoverRecord>> HISTORY =
             ofList("history", Empty.class, TakeoverRecord.class);
     public static final OperationType<Empty, List<Verification>> VERIFICATIONS =
@@ -81,6 +85,13 @@ public final class Api {
 
     /** A request without arguments. */
     public record Empty() {}
+
+    /**
+     * Identifies the caller, so that the reply has only problem IDs that it knows.
+     *
+     * @param release the caller's version; empty for 0.1.0
+     */
+    public record Release(Optional<String> release) {}
 
     /**
      * Requests one page of the changes that were lost in a takeover.

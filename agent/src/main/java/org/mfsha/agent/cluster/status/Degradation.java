@@ -5,7 +5,7 @@ package org.mfsha.agent.cluster.status;
  * afterwards.
  *
  * @param node the affected node, which may differ from the node that reports the condition
- * @param cause one of {@link ProblemId#degradations}. A health report carries other problems in this form too
+ * @param cause its scope is degradation, except in a health report between agents
  * @param message the symptom and the remedy; never contains a secret
  */
 public record Degradation(String node, ProblemId cause, String message) {}

@@ -1,113 +1,181 @@
 package org.mfsha.agent.cluster.status;
 
-import java.util.List;
+import static org.mfsha.agent.cluster.status.Impact.DATA_AT_RISK;
+import static org.mfsha.agent.cluster.status.Impact.MINOR;
+import static org.mfsha.agent.cluster.status.Impact.NONE;
+import static org.mfsha.agent.cluster.status.Impact.NO_FAILOVER;
+import static org.mfsha.agent.cluster.status.Impact.OUTAGE;
+import static org.mfsha.agent.cluster.status.Scope.DEGRADATION;
+import static org.mfsha.agent.cluster.status.Scope.DOCTOR;
+import static org.mfsha.agent.cluster.status.Scope.LOCAL;
+import static org.mfsha.agent.cluster.status.Scope.SHARED;
 
 /**
- * Identifies a kind of {@link Problem}. Operators use the labels of these constants in scripts and alerting rules, so a
- * constant must not be renamed. {@code docs/reference/problems.md} describes each one, which a test enforces.
+ * The table of all problems and of all findings of {@code mfsha doctor}. The status, the doctor, the health checks, the
+ * metrics and the alerting rules take severity and scope only from here. Operators use the labels of these constants in
+ * scripts, so a constant must not be renamed. Tests check that the documentation agrees with the table.
  */
 public enum ProblemId {
     // Cluster and network
-    NODE_UNREACHABLE,
-    LINK_FAILED,
-    ELECTION_SETTINGS_MISMATCH,
-    KEY_ROTATION_UNFINISHED,
-    KEY_MISMATCH,
-    STALE_PEER,
-    NO_VOTER_STATE,
-    UNKNOWN_SENDER,
-    NODE_REMOVED,
-    NODE_SUPERSEDED,
-    MEMBERSHIP_NOT_SAVED,
-    ADDRESSES_CHANGED,
-    VIRTUAL_IP_CONFLICT,
-    FAILURE_DURING_PAUSE,
-    CHANGES_LOST,
-    APPENDS_AT_RISK,
+    NODE_UNREACHABLE(MINOR, LOCAL),
+    LINK_FAILED(MINOR, LOCAL),
+    ELECTION_SETTINGS_MISMATCH(MINOR, LOCAL),
+    KEY_ROTATION_UNFINISHED(MINOR, LOCAL),
+    KEY_MISMATCH(MINOR, LOCAL),
+    STALE_PEER(MINOR, LOCAL),
+    NO_VOTER_STATE(MINOR, LOCAL),
+    UNKNOWN_SENDER(MINOR, LOCAL),
+    NODE_REMOVED(MINOR, LOCAL),
+    NODE_SUPERSEDED(MINOR, LOCAL),
+    MEMBERSHIP_NOT_SAVED(MINOR, SHARED),
+    ADDRESSES_CHANGED(MINOR, SHARED),
+    VIRTUAL_IP_CONFLICT(OUTAGE, SHARED),
+    FAILURE_DURING_PAUSE(NO_FAILOVER, LOCAL),
+    MASTER_FAILED_DURING_PAUSE(OUTAGE, LOCAL),
+    CHANGES_LOST(MINOR, LOCAL),
+    APPENDS_AT_RISK(MINOR, LOCAL),
 
     // Standbys and replication
-    NO_HOT_STANDBY,
-    STANDBY_NOT_READY,
-    REPLICATION_LAG,
-    STANDBY_TRACKING_INCOMPLETE,
-    STANDBY_SWAPPED,
-    NOT_SYNCHRONOUS,
-    CLIENTS_BLOCKED,
-    SYNCHRONOUS_FAILED,
+    NO_HOT_STANDBY(NO_FAILOVER, LOCAL),
+    STANDBY_NOT_READY(MINOR, LOCAL),
+    REPLICATION_LAG(MINOR, LOCAL),
+    STANDBY_TRACKING_INCOMPLETE(MINOR, SHARED),
+    STANDBY_SWAPPED(MINOR, SHARED),
+    NOT_SYNCHRONOUS(MINOR, LOCAL),
+    CLIENTS_BLOCKED(OUTAGE, SHARED),
+    SYNCHRONOUS_FAILED(MINOR, SHARED),
 
     // Degradations
-    SLOW_DISK,
-    CLOCK_OFFSET,
-    CLIENT_PATH,
-    PROXY_PATH,
-    VIRTUAL_IP_UNREACHABLE,
-    CONFIG_WARNING,
-    CONFIG_DRIFT,
+    SLOW_DISK(MINOR, DEGRADATION),
+    CLOCK_OFFSET(MINOR, DEGRADATION),
+    CLIENT_PATH(NO_FAILOVER, DEGRADATION),
+    PROXY_PATH(MINOR, DEGRADATION),
+    VIRTUAL_IP_UNREACHABLE(OUTAGE, DEGRADATION),
+    CONFIG_WARNING(MINOR, DEGRADATION),
+    CONFIG_DRIFT(MINOR, DEGRADATION),
 
     // The leader
-    MASTER_TERMINATED,
-    MASTER_BUSY,
-    MASTER_HUNG,
-    ADDRESS_MISSING,
-    LEADER_ISOLATED,
-    LEADER_DISK_FULL,
-    LEADER_LOG_INCOMPLETE,
-    LEADER_TASK_FAILED,
-    RECOVERY_PROXY_FAILED,
-    RECOVERY_MONITOR_FAILED,
-    DELETIONS_UNVERIFIED,
-    HOSTS_NOT_RECONNECTED,
+    MASTER_TERMINATED(MINOR, LOCAL),
+    LEADER_REPLACED(MINOR, LOCAL),
+    MASTER_BUSY(OUTAGE, SHARED),
+    MASTER_HUNG(OUTAGE, SHARED),
+    ADDRESS_MISSING(OUTAGE, SHARED),
+    LEADER_ISOLATED(OUTAGE, SHARED),
+    LEADER_DISK_FULL(DATA_AT_RISK, SHARED),
+    LEADER_LOG_INCOMPLETE(MINOR, SHARED),
+    LEADER_TASK_FAILED(MINOR, SHARED),
+    RECOVERY_PROXY_FAILED(MINOR, SHARED),
+    RECOVERY_MONITOR_FAILED(MINOR, LOCAL),
+    DELETIONS_UNVERIFIED(MINOR, LOCAL),
+    HOSTS_NOT_RECONNECTED(MINOR, LOCAL),
 
     // Disks, verification and the archive
-    DISK_FAILED,
-    DISK_SPACE_LOW,
-    EMERGENCY_METADATA,
-    REPLICA_DIFFERS,
-    VERIFICATION_FAILED,
-    VERIFICATION_OVERDUE,
-    ARCHIVE_FAILED,
-    ARCHIVE_TOO_LARGE,
-    ARCHIVE_CORRUPT,
+    DISK_FAILED(NO_FAILOVER, SHARED),
+    DISK_SPACE_LOW(MINOR, SHARED),
+    EMERGENCY_METADATA(MINOR, LOCAL),
+    REPLICA_DIFFERS(DATA_AT_RISK, LOCAL),
+    VERIFICATION_FAILED(MINOR, LOCAL),
+    VERIFICATION_OVERDUE(MINOR, LOCAL),
+    ARCHIVE_FAILED(MINOR, LOCAL),
+    ARCHIVE_TOO_LARGE(MINOR, LOCAL),
+    ARCHIVE_CORRUPT(MINOR, LOCAL),
+    OUTDATED_FILES(MINOR, LOCAL),
 
     // Configuration and the agent
-    AGENT_CONFIG_PROBLEM,
-    MASTER_CONFIG_PROBLEM,
-    CONFIG_NOT_APPLIED,
-    SETTINGS_MISMATCH,
-    MOOSEFS_UPGRADE,
-    AGENT_OUTDATED,
-    HOOK_IGNORED,
-    HOOK_FAILED,
-    HTTP_UNAVAILABLE,
-    INTERNAL_ERROR;
+    AGENT_CONFIG_PROBLEM(MINOR, LOCAL),
+    AGENT_CONFIG_ERROR(NO_FAILOVER, LOCAL),
+    MASTER_CONFIG_PROBLEM(MINOR, LOCAL),
+    MASTER_CONFIG_ERROR(NO_FAILOVER, LOCAL),
+    CONFIG_NOT_APPLIED(MINOR, LOCAL),
+    SETTINGS_MISMATCH(MINOR, LOCAL),
+    MOOSEFS_UPGRADE(MINOR, LOCAL),
+    AGENT_OUTDATED(MINOR, LOCAL),
+    HOOK_IGNORED(MINOR, LOCAL),
+    HOOK_FAILED(MINOR, LOCAL),
+    CHECK_FAILED(MINOR, LOCAL),
+    HTTP_UNAVAILABLE(MINOR, LOCAL),
+    INTERNAL_ERROR(MINOR, SHARED),
 
-    /** Returns the possible causes of a {@link Degradation}. */
-    public static List<ProblemId> degradations() {
-        return List.of(
-                SLOW_DISK, CLOCK_OFFSET, CLIENT_PATH, PROXY_PATH, VIRTUAL_IP_UNREACHABLE, CONFIG_WARNING, CONFIG_DRIFT);
+    // Findings of the doctor: critical
+    NO_LEADER(OUTAGE, DOCTOR),
+    MASTER_UNIT_ENABLED(DATA_AT_RISK, DOCTOR),
+    NONLOCAL_BIND(DATA_AT_RISK, DOCTOR),
+    UNIMPORTED_METADATA(DATA_AT_RISK, DOCTOR),
+    UNMANAGED_MASTER(DATA_AT_RISK, DOCTOR),
+    VOTER_STATE_VOLATILE(DATA_AT_RISK, DOCTOR),
+    AGENT_NOT_RESPONDING(NO_FAILOVER, DOCTOR),
+    AGENT_PORT_IN_USE(NO_FAILOVER, DOCTOR),
+    BIND_HOST_MISSING(NO_FAILOVER, DOCTOR),
+    CAPABILITY_MISSING(NO_FAILOVER, DOCTOR),
+    DISK_TOO_SMALL(NO_FAILOVER, DOCTOR),
+    EXPORTS_DIFFER(NO_FAILOVER, DOCTOR),
+    EXPORTS_MISSING(NO_FAILOVER, DOCTOR),
+    KERNEL_FEATURE_MISSING(NO_FAILOVER, DOCTOR),
+    KEY_UNUSABLE(NO_FAILOVER, DOCTOR),
+    MASTER_HOST_WRONG(NO_FAILOVER, DOCTOR),
+    MASTER_PORTS_IN_USE(NO_FAILOVER, DOCTOR),
+    MEMORY_TOO_SMALL(NO_FAILOVER, DOCTOR),
+    MOOSEFS_OUTDATED(NO_FAILOVER, DOCTOR),
+    NFTABLES_UNUSABLE(NO_FAILOVER, DOCTOR),
+
+    // Findings of the doctor: warnings
+    AGENT_UNIT_DISABLED(MINOR, DOCTOR),
+    ARCHIVE_MAY_FILL_DISK(MINOR, DOCTOR),
+    CHUNKSERVERS_DISCONNECTED(MINOR, DOCTOR),
+    CHUNKSERVERS_NEWER(MINOR, DOCTOR),
+    CHUNKSERVERS_UNREACHABLE(MINOR, DOCTOR),
+    CHUNKSERVER_PORT(MINOR, DOCTOR),
+    CHUNKSERVER_USES_VIRTUAL_IP(MINOR, DOCTOR),
+    CONTAINER_NOT_EXPORTED(MINOR, DOCTOR),
+    CPU_QUOTA(MINOR, DOCTOR),
+    DATA_PATH_ACCESSIBLE(MINOR, DOCTOR),
+    FOREGROUND_SAVE(MINOR, DOCTOR),
+    FORK_MAY_FAIL(MINOR, DOCTOR),
+    MASTER_NAME_WRONG(MINOR, DOCTOR),
+    MASTER_UNIT_UNMASKED(MINOR, DOCTOR),
+    MEMORY_LOW(MINOR, DOCTOR),
+    MOOSEFS_SETTINGS_DIFFER(MINOR, DOCTOR),
+    MOUNT_USES_VIRTUAL_IP(MINOR, DOCTOR),
+    NO_LEADER_YET(MINOR, DOCTOR),
+    PACKET_QUEUE_MISSING(MINOR, DOCTOR),
+    PEERS_STRANDED(MINOR, DOCTOR),
+    PROXY_UNSUPPORTED(MINOR, DOCTOR),
+    RECONNECTION_DELAY(MINOR, DOCTOR),
+    SOURCE_ADDRESS_REFUSED(MINOR, DOCTOR),
+    VIRTUAL_IP_AT_BOOT(MINOR, DOCTOR),
+
+    // Findings of the doctor: notes
+    AGENT_NOT_STARTED(NONE, DOCTOR),
+    CHUNKSERVER_FSYNC(NONE, DOCTOR),
+    CHUNKS_ENDANGERED(NONE, DOCTOR),
+    COLD_START(NONE, DOCTOR),
+    CONTAINER_NOT_SYNCHRONOUS(NONE, DOCTOR),
+    METADATA_NOT_SAVED(NONE, DOCTOR),
+    MOOSEFS_UNTESTED(NONE, DOCTOR),
+    PAUSABLE_CLOCK(NONE, DOCTOR),
+    PEERS_OLDER(NONE, DOCTOR);
+
+    private final Impact impact;
+    private final Scope scope;
+
+    ProblemId(Impact impact, Scope scope) {
+        this.impact = impact;
+        this.scope = scope;
     }
 
-    /** Returns whether only one node can detect this problem, although it endangers the service or the next takeover. */
-    public boolean concernsAllNodes() {
-        return switch (this) {
-            case DISK_FAILED,
-                    DISK_SPACE_LOW,
-                    MEMBERSHIP_NOT_SAVED,
-                    ADDRESSES_CHANGED,
-                    VIRTUAL_IP_CONFLICT,
-                    STANDBY_TRACKING_INCOMPLETE,
-                    STANDBY_SWAPPED,
-                    SYNCHRONOUS_FAILED,
-                    MASTER_HUNG,
-                    ADDRESS_MISSING,
-                    LEADER_ISOLATED,
-                    LEADER_DISK_FULL,
-                    LEADER_LOG_INCOMPLETE,
-                    LEADER_TASK_FAILED,
-                    RECOVERY_PROXY_FAILED,
-                    INTERNAL_ERROR -> true;
-            default -> false;
-        };
+    /** Returns the effect on the clients. */
+    public Impact impact() {
+        return impact;
+    }
+
+    /** Returns the severity, which is the same in all outputs. */
+    public Severity severity() {
+        return impact.severity();
+    }
+
+    /** Returns where the problem is listed. */
+    public Scope scope() {
+        return scope;
     }
 
     /** Returns the external form of this ID, for example {@code node-unreachable}. */

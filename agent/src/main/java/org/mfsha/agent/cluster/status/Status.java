@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster.status;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The state of the cluster as seen by one node at one point in time.
@@ -9,13 +10,14 @@ import java.util.Optional;
  * @param node the name of the reporting node
  * @param leader the current leader, if there is one
  * @param noLeaderReason the reason why the cluster has no leader; empty if it has one
+ * @param noLeaderId the ID of that reason
  * @param epoch the latest known epoch; 0 before the first election
  * @param leaseRemainingMillis the remaining time of the reporting node's own lease; 0 if it holds none
  * @param virtualIp the virtual IP as {@code address/prefix}; empty on a witness that has none configured
  * @param virtualIpHolder the node that has the virtual IP on an interface whose link is up, if known
  * @param nodes all members, candidates first
  * @param lastTakeover the most recent takeover
- * @param problems the problems that need an operator's attention
+ * @param problems the problems that need an operator's attention, the most urgent first
  * @param pause the current failover pause, if any
  * @param synchronous the state of synchronous replication as last reported by the leader; empty if it is disabled
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
@@ -24,6 +26,7 @@ public record Status(
         String node,
         Optional<String> leader,
         Optional<String> noLeaderReason,
+        Optional<NoLeaderId> noLeaderId,
         long epoch,
         long leaseRemainingMillis,
         Optional<String> virtualIp,
@@ -34,6 +37,18 @@ public record Status(
         Optional<PauseStatus> pause,
         Optional<SynchronousStatus> synchronous,
         Optional<RecoveryStatus> recovery) {
+    /** The problems that release 0.1.0 does not know. {@code CompatibilityTest} checks that none is missing. */
+    private static final Set<ProblemId> ADDED_IDS = Set.of(
+            ProblemId.MASTER_FAILED_DURING_PAUSE,
+            ProblemId.STANDBY_SWAPPED,
+            ProblemId.LEADER_REPLACED,
+            ProblemId.MASTER_HUNG,
+            ProblemId.DELETIONS_UNVERIFIED,
+            ProblemId.OUTDATED_FILES,
+            ProblemId.AGENT_CONFIG_ERROR,
+            ProblemId.MASTER_CONFIG_ERROR,
+            ProblemId.CHECK_FAILED);
+
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
@@ -41,17 +56,37 @@ public record Status(
 
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
+        return with(takeover, problems);
+    }
+
+    /**
+     * Returns a copy for the commands of release 0.1.0, which reject an unknown problem ID. They query this agent after
+     * a downgrade, until it is restarted, so such a problem is listed as {@code agent-outdated}.
+     */
+    public Status forFirstRelease() {
+        return with(
+                lastTakeover,
+                problems.stream()
+                        .map(problem -> ADDED_IDS.contains(problem.id())
+                                ? ProblemId.AGENT_OUTDATED.problem(
+                                        "[" + problem.id().label() + "] " + problem.message())
+                                : problem)
+                        .toList());
+    }
+
+    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed) {
         return new Status(
                 node,
                 leader,
                 noLeaderReason,
+                noLeaderId,
                 epoch,
                 leaseRemainingMillis,
                 virtualIp,
                 virtualIpHolder,
                 nodes,
                 takeover,
-                problems,
+                listed,
                 pause,
                 synchronous,
                 recovery);

@@ -8,8 +8,8 @@
  * does not send it. Nodes send their own state to each other in {@code cluster.codec.PeerStatus}. The documentation
  * contains sample output of {@code mfsha status}, which a test compares with the real output.
  *
- * <p>To report a new problem, add a {@link org.mfsha.agent.cluster.status.ProblemId} and describe it in
+ * <p>To report a new problem, add a row to {@link org.mfsha.agent.cluster.status.ProblemId} and describe it in
  * {@code docs/reference/problems.md}. Return the {@link org.mfsha.agent.cluster.status.Problem} from the component that
- * detects it; {@code mfsha status}, {@code mfsha doctor}, the status page and the metrics then show it.
+ * detects it; the status, {@code mfsha doctor}, the health checks, the metrics and the alerts then follow the row.
  */
 package org.mfsha.agent.cluster.status;

@@ -176,7 +176,8 @@ function render(baseUrl) {
   const risk = hasLeader ? redundancyWarning(status) : "";
   const headline = hasLeader ? status.leader + " is the leader" : "No leader";
   document.body.classList.remove("stale");
-  renderHealth(!hasLeader ? "alarm" : risk ? "warning" : "", (risk && risk + " · ") + headline);
+  const critical = status.problems.some(problem => problem.severity === "critical");
+  renderHealth(!hasLeader || critical ? "alarm" : risk ? "warning" : "", (risk && risk + " · ") + headline);
   setText($("#headline"), headline + ".");
   $("#risk").hidden = !risk;
   setText($("#risk"), risk + ".");
@@ -194,6 +195,7 @@ function render(baseUrl) {
 /** Names the most serious reason why the cluster may not survive another failure, or returns "". */
 function redundancyWarning(status) {
   const lost = status.nodes.filter(node => !node.reachable);
+  if (status.problems.some(problem => problem.impact === "outage")) return "Clients are not served";
   if (status.pause) return "Failover is paused";
   if (!status.nodes.some(node => node.hot && node.name !== status.leader)) return "No hot standby";
   if (lost.length) return formatCount(lost.length, "node is", "nodes are") + " unreachable";
@@ -258,8 +260,9 @@ function recoveryOutcome(recovery) {
 
 function renderProblems(problems) {
   $("#problems").hidden = !problems.length;
-  updateChildren($("#problems ul"), problems, all => all.map(({ id, message }) =>
-    element("li", {}, element("b", {}, id), " ", ...withCommands(toSentence(message)))));
+  updateChildren($("#problems ul"), problems, all => all.map(({ id, severity, message }) =>
+    element("li", {}, element("b", { className: severity ?? "" }, id),
+      " ", ...withCommands(toSentence(message)))));
 }
 
 // ---------------------------------------------------------------- Cluster diagram

@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Scope;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.ConfigProblem;
 
 /** Tests the configuration check, and that every doctor check has examples for the reference documentation. */
@@ -19,7 +22,7 @@ final class ChecksTest {
      */
     @Test
     void findingExamplesCoverEveryCheck() throws IOException {
-        List<String> withoutOwnMessages = List.of("ConfigurationCheck", "KeyCheck", "OldestClientCheck", "CheckFailed");
+        List<String> withoutOwnMessages = List.of("ConfigurationCheck", "OldestClientCheck", "CheckFailed");
         Path sources = Path.of(System.getProperty("mfsha.root"), "agent/src/main/java/org/mfsha/agent/admin/doctor");
         try (Stream<Path> files = Files.list(sources)) {
             for (Path file : files.toList()) {
@@ -36,6 +39,15 @@ final class ChecksTest {
         }
     }
 
+    @Test
+    void everyIdOfTheDoctorHasAnExample() {
+        assertThat(FindingExamples.ofDoctor())
+                .map(Finding::id)
+                .hasSameElementsAs(Stream.of(ProblemId.values())
+                        .filter(id -> id.scope() == Scope.DOCTOR)
+                        .toList());
+    }
+
     @Nested
     final class Configuration {
         private static final Path FILE = Path.of("/etc/mfs/mfsha.cfg");
@@ -49,10 +61,6 @@ final class ChecksTest {
             assertThat(new ConfigurationCheck(List.of(critical, warning), "").findings())
                     .extracting(Finding::severity)
                     .containsExactly(Severity.CRITICAL, Severity.WARNING);
-            assertThat(new ConfigurationCheck(List.of(critical), "").findings())
-                    .extracting(Finding::toMessage)
-                    .as("same text as in the agent's status")
-                    .containsExactly(critical.toString());
         }
     }
 }

@@ -7,35 +7,37 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 
 final class DoctorReportTest {
     private record StubCheck(String subject, List<Finding> findings) implements Check {}
 
-    private static final Finding SLOW = Finding.warning("it is slow", "clients wait", "");
-    private static final Finding BROKEN = Finding.critical("it is broken", "nothing works", "fix it");
+    private static final Finding SLOW = new Finding(ProblemId.MEMORY_LOW, "it is slow", "clients wait", "");
+    private static final Finding BROKEN =
+            new Finding(ProblemId.KEY_UNUSABLE, "it is broken", "nothing works", "fix it");
 
     private static Status status(Optional<String> leader, long epoch, List<Problem> problems) {
         return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
     }
 
     @Test
-    void sortsFindingsBySeverityAndRemovesDuplicates() {
+    void sortsFindingsBySeverity() {
         DoctorReport report = DoctorReport.of(List.of(
                 new StubCheck("speed", List.of(SLOW)),
                 new StubCheck("ports", List.of()),
-                new StubCheck("agent", List.of(SLOW, BROKEN))));
+                new StubCheck("agent", List.of(BROKEN))));
 
         assertThat(report.findings()).containsExactly(BROKEN, SLOW);
         assertThat(report.passed()).containsExactly("ports");
         assertThat(report.worst()).contains(Severity.CRITICAL);
         assertThat(report.text()).isEqualTo("""
-                CRITICAL  it is broken
+                CRITICAL  [key-unusable] it is broken
                           nothing works
                           -> fix it
 
-                WARNING   it is slow
+                WARNING   [memory-low] it is slow
                           clients wait
 
                 Passed:   ports
@@ -44,14 +46,25 @@ final class DoctorReportTest {
     }
 
     @Test
-    void mergesAgentProblemIntoEqualFindingAndShowsItsId() {
-        var problem = new Problem(ProblemId.SLOW_DISK, SLOW.toMessage());
-        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, List.of(problem))), "", true);
+    void omitsProblemsOfTheAgentOnlyIfAnotherCheckReportsTheirId() {
+        var rotation = new KeyCheck("ab", true, "");
+        List<Problem> problems = List.of(
+                ProblemId.KEY_ROTATION_UNFINISHED.problem("in other words"),
+                ProblemId.NODE_UNREACHABLE.problem("m2"),
+                ProblemId.NODE_UNREACHABLE.problem("w1"));
+        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
-        DoctorReport report = DoctorReport.of(List.of(new StubCheck("speed", List.of(SLOW)), agent));
+        assertThat(DoctorReport.of(List.of(agent, rotation)).findings())
+                .map(Finding::summary)
+                .containsExactly("m2", "w1", rotation.findings().getFirst().summary());
+    }
 
-        assertThat(report.findings()).singleElement().returns(SLOW.detail(), Finding::detail);
-        assertThat(report.text()).startsWith("WARNING   [slow-disk] it is slow\n");
+    @Test
+    void leaderThatClientsCannotReachIsCritical() {
+        List<Problem> problems = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("no reply"));
+        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
+
+        assertThat(DoctorReport.of(List.of(agent)).worst()).contains(Severity.CRITICAL);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.SettingsFile;
 
 /** Tests the comparison of the MooseFS settings of two candidates. */

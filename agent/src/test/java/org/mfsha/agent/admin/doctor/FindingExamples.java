@@ -10,8 +10,10 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.linux.net.Listeners.Listener;
@@ -38,9 +40,12 @@ public final class FindingExamples {
 
     private FindingExamples() {}
 
-    /** Returns all example findings, most severe first. */
-    public static List<Finding> sortedBySeverity() {
-        return DoctorReport.of(checks()).findings();
+    /** Returns the examples of the findings that only the doctor reports; problems.md describes the others. */
+    public static List<Finding> ofDoctor() {
+        return DoctorReport.of(checks()).findings().stream()
+                .filter(finding -> finding.id().scope() == Scope.DOCTOR)
+                .distinct()
+                .toList();
     }
 
     static List<Check> checks() {
@@ -50,6 +55,8 @@ public final class FindingExamples {
                 new AgentCheck(Optional.empty(), "clocks, keys and settings of the other nodes", false),
                 new AgentCheck(Optional.of(leaderless(3)), "", true),
                 new AgentCheck(Optional.of(leaderless(0)), "", true),
+                new AgentCheck(Optional.of(afterColdStart()), "", true),
+                new KeyCheck("", false, "could not read /etc/mfs/mfsha.key"),
                 new VoterStateCheck(DATA_PATH, "tmpfs"),
                 new BootAddressCheck(VIRTUAL_IP, List.of(Path.of("/etc/network/interfaces"))),
                 new DataPathCheck(DATA_PATH, true),
@@ -119,6 +126,25 @@ public final class FindingExamples {
     private static Status leaderless(long epoch) {
         return StatusExamples.of(
                 "m1", Optional.empty(), "`mfsha status` shows the reason", epoch, List.of(), List.of());
+    }
+
+    /** The takeover is in the future, because the finding expires. */
+    private static Status afterColdStart() {
+        var takeover = new TakeoverRecord(
+                2,
+                "m1",
+                Optional.empty(),
+                TakeoverRecord.COLD_START,
+                Instant.parse("2100-01-01T00:00:00Z"),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                0,
+                false,
+                Optional.empty(),
+                Optional.empty());
+        return StatusExamples.of("m1", Optional.of("m1"), "", 2, List.of(), List.of())
+                .withLastTakeover(Optional.of(takeover));
     }
 
     private static NodeFiles files(String node, String setting) {

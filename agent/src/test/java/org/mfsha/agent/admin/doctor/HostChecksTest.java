@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.linux.net.Listeners.Listener;
 

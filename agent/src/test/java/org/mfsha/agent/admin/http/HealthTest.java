@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Impact;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 final class HealthTest {
     private static final Optional<Long> NO_LAG_LIMIT = Optional.empty();
@@ -80,6 +82,15 @@ final class HealthTest {
         }
         assertThat(Health.ready(Snapshots.seenBy("m2"), Optional.of(0L)).passed())
                 .isFalse();
+    }
+
+    @Test
+    void readyCheckOfTheLeaderFailsExactlyInAnOutage() {
+        for (ProblemId id : ProblemId.values()) {
+            assertThat(Health.ready(Snapshots.withProblem(id), NO_LAG_LIMIT).passed())
+                    .as(id.label())
+                    .isEqualTo(id.impact() != Impact.OUTAGE);
+        }
     }
 
     @Test

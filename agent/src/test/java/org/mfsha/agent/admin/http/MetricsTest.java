@@ -31,7 +31,9 @@ final class MetricsTest {
     @Test
     void countsProblemsForEachId() {
         assertThat(text("m1"))
-                .contains("mfsha_problems{id=\"changes-lost\"} 1\n", "mfsha_problems{id=\"slow-disk\"} 0\n");
+                .contains(
+                        "mfsha_problems{id=\"changes-lost\",severity=\"warning\",impact=\"minor\"} 1\n",
+                        "mfsha_problems{id=\"master-hung\",severity=\"critical\",impact=\"outage\"} 0\n");
     }
 
     @Test

@@ -12,11 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Impact;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.Scope;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import tools.jackson.jr.ob.JSON;
 
@@ -92,6 +99,45 @@ final class PrometheusIT {
         Path testCases = PACKAGING.resolve("prometheus/alerts-test.yml");
 
         promtool(testCases, "test", "rules", testCases.toString());
+    }
+
+    /** Passes the agent's own sample of each problem to the rules. A reboot must fit into the nine minutes. */
+    @Test
+    void everyProblemRaisesOneAlertWithItsSeverityInTime() throws Exception {
+        StringBuilder series = new StringBuilder();
+        List<ProblemId> ids = Stream.of(ProblemId.values())
+                .filter(id -> id.scope() != Scope.DOCTOR)
+                .toList();
+        for (ProblemId id : ids) {
+            String sample = Metrics.format(Snapshots.withProblem(id))
+                    .lines()
+                    .filter(line -> line.startsWith("mfsha_problems{") && line.endsWith(" 1"))
+                    .findFirst()
+                    .orElseThrow();
+            series.append("  - { series: '%s', values: '1x200' }\n".formatted(sample.replace(" 1", "")));
+        }
+        Set<Impact> urgent = Set.of(Impact.OUTAGE, Impact.DATA_AT_RISK);
+        String test = "rule_files: [" + ALERTS + "]\nevaluation_interval: 10s\ntests:\n- interval: 10s\n"
+                + "  input_series:\n" + series + "  promql_expr_test:\n"
+                + firing("10s", ids, _ -> false)
+                + firing("20s", ids, id -> urgent.contains(id.impact()))
+                + firing("9m", ids, id -> urgent.contains(id.impact()))
+                + firing("10m", ids, id -> id.severity() == Severity.CRITICAL)
+                + firing("30m", ids, _ -> true);
+        Path file = Files.writeString(directory.resolve("problems.yml"), test);
+
+        promtool(file, "test", "rules", file.toString());
+    }
+
+    private static String firing(String time, List<ProblemId> ids, Predicate<ProblemId> expected) {
+        return "  - expr: count by (id, severity) (ALERTS{alertstate=\"firing\", id!=\"\"})\n    eval_time: " + time
+                + "\n    exp_samples: "
+                + ids.stream()
+                        .filter(expected)
+                        .map(id -> "{ labels: '{id=\"%s\", severity=\"%s\"}', value: 1 }"
+                                .formatted(id.label(), RecordJson.label(id.severity())))
+                        .toList()
+                + "\n";
     }
 
     /** Wraps each panel expression in a recording rule, so that promtool can validate it. */

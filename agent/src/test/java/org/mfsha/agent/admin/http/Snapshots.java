@@ -99,7 +99,16 @@ final class Snapshots {
                 healthy.processStats());
     }
 
+    /** Returns the snapshot of a leader that lists one problem. */
+    static Snapshot withProblem(ProblemId id) {
+        return of("m1", 430, id.problem("details"), node("m1", "leader", false, 0), node("m2", "standby", true, 3));
+    }
+
     static Snapshot of(String node, long leaseMillis, NodeStatus... nodes) {
+        return of(node, leaseMillis, ProblemId.CHANGES_LOST.problem("7 changes were lost"), nodes);
+    }
+
+    private static Snapshot of(String node, long leaseMillis, Problem problem, NodeStatus... nodes) {
         Optional<String> leader = List.of(nodes).stream()
                 .filter(each -> each.role() == Role.LEADER)
                 .map(NodeStatus::name)
@@ -113,7 +122,7 @@ final class Snapshots {
                                 4,
                                 leaseMillis,
                                 List.of(nodes),
-                                List.of(new Problem(ProblemId.CHANGES_LOST, "7 changes were lost")))
+                                List.of(problem))
                         .withLastTakeover(Optional.of(TAKEOVER)),
                 120,
                 leader.map(_ -> leaseMillis),

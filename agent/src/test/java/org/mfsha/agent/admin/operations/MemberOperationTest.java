@@ -132,6 +132,7 @@ final class MemberOperationTest {
         assertRefused(add("m2", "127.0.0.9"), "already a member of the cluster, as the candidate m2@127.0.0.3");
         assertRefused(add("self", "127.0.0.1+127.0.0.9"), "also specify --witness");
         assertRefused(add("m3", "127.0.0.9"), "mfsha invite --for m3@127.0.0.9 | ssh root@127.0.0.9 mfsha join");
+        assertRefused(add("m3", "127.0.0.9"), "[no-heartbeat]");
         assertThatThrownBy(() -> operation(Views.idle(Views.HOT)).targetNode(remove("m2")))
                 .hasMessageContaining("no leader");
     }

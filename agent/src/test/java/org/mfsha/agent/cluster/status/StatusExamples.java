@@ -61,6 +61,7 @@ public final class StatusExamples {
                 node,
                 leader,
                 leader.isPresent() ? Optional.empty() : Optional.of(noLeaderReason),
+                Optional.empty(),
                 epoch,
                 leader.equals(Optional.of(node)) ? leaseMillis : 0,
                 Optional.of("10.77.0.100/24"),

@@ -112,9 +112,18 @@ final class StatusTest {
     }
 
     @Test
-    void jsonContainsIdAndMessageOfEachProblem() {
+    void jsonContainsIdSeverityAndMessageOfEachProblem() {
         assertThat(JSON.std.asString(RecordJson.toMap(status(Optional.of("m1")))))
-                .contains("\"problems\":[{\"id\":\"config-drift\",\"message\":\"mfsexports.cfg differs");
+                .contains("\"problems\":[{\"id\":\"config-drift\",\"severity\":\"warning\",\"impact\":\"minor\","
+                        + "\"message\":\"mfsexports.cfg differs");
+    }
+
+    @Test
+    void textMarksCriticalProblems() {
+        List<Problem> problems = List.of(ProblemId.MASTER_HUNG.problem("no reply"));
+
+        assertThat(StatusText.render(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), problems)))
+                .endsWith("  - CRITICAL [master-hung] no reply\n");
     }
 
     @Test
