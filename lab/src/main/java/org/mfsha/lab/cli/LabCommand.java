@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
             "  bin/lab poweroff m1                  simulate a power failure of m1"
         })
 public final class LabCommand implements Callable<Integer> {
-    private static final String COUNT_HELP = "number of hosts (default: ${DEFAULT-VALUE})";
+    private static final String DEFAULT_HELP = " (default: ${DEFAULT-VALUE})";
     private static final String PROCESS_HELP =
             "agent (only the agent's JVM), all, or the name of a program such as mfsmaster or mfschunkserver";
 
@@ -93,15 +93,36 @@ public final class LabCommand implements Callable<Integer> {
             mixinStandardHelpOptions = true,
             description = "Creates a lab, starts all its daemons and mounts the file system on its clients.")
     void up(
-            @Option(names = "--candidates", paramLabel = "N", defaultValue = "2", description = COUNT_HELP)
+            @Option(
+                            names = "--candidates",
+                            paramLabel = "N",
+                            defaultValue = "2",
+                            description = "number of candidates" + DEFAULT_HELP)
                     int candidates,
-            @Option(names = "--witnesses", paramLabel = "N", defaultValue = "1", description = COUNT_HELP)
+            @Option(
+                            names = "--witnesses",
+                            paramLabel = "N",
+                            defaultValue = "1",
+                            description = "number of witnesses" + DEFAULT_HELP)
                     int witnesses,
-            @Option(names = "--chunkservers", paramLabel = "N", defaultValue = "2", description = COUNT_HELP)
+            @Option(
+                            names = "--chunkservers",
+                            paramLabel = "N",
+                            defaultValue = "2",
+                            description = "number of chunkservers" + DEFAULT_HELP)
                     int chunkservers,
-            @Option(names = "--metaloggers", paramLabel = "N", defaultValue = "0", description = COUNT_HELP)
+            @Option(
+                            names = "--metaloggers",
+                            paramLabel = "N",
+                            defaultValue = "0",
+                            description = "number of metaloggers" + DEFAULT_HELP)
                     int metaloggers,
-            @Option(names = "--clients", paramLabel = "N", defaultValue = "2", description = COUNT_HELP) int clients,
+            @Option(
+                            names = "--clients",
+                            paramLabel = "N",
+                            defaultValue = "2",
+                            description = "number of clients" + DEFAULT_HELP)
+                    int clients,
             @Option(
                             names = "--files",
                             paramLabel = "N",
@@ -117,8 +138,9 @@ public final class LabCommand implements Callable<Integer> {
                     boolean bare,
             @Option(
                             names = "--profile",
+                            paramLabel = "NAME",
                             defaultValue = "PLAIN",
-                            description = "network of the candidates: ${COMPLETION-CANDIDATES}")
+                            description = "network of the candidates: ${COMPLETION-CANDIDATES}" + DEFAULT_HELP)
                     HostProfile profile,
             @Option(
                             names = "--disks",
