@@ -14,6 +14,7 @@ import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.Bookkeeping;
 import org.mfsha.moosefs.takeover.LostChange;
 
 /**
@@ -107,7 +108,7 @@ final class ReplicaSources {
                 lost);
     }
 
-    /** Reports the uncommitted entries in the local files and returns whether there were any. */
+    /** Reports the uncommitted entries in the local files and returns whether there were any, even unreported ones. */
     private boolean reportLostChanges(DiskData data, Step.Lost lost) throws IOException {
         return report(data.directory(), data.changelogs(), lost);
     }
@@ -115,8 +116,9 @@ final class ReplicaSources {
     private boolean report(Path directory, List<Path> changelogs, Step.Lost lost) throws IOException {
         List<LostChange> changes = LostChangeReporter.collect(
                 directory.resolve(ReplicaDir.CHECKPOINT_NAME), changelogs, lost.fromVersion());
-        if (!changes.isEmpty() && lost.epoch() > 0) {
-            lostChangeListener.onLost(lost.epoch(), changes);
+        List<LostChange> reported = Bookkeeping.removeFrom(changes);
+        if (!reported.isEmpty() && lost.epoch() > 0) {
+            lostChangeListener.onLost(lost.epoch(), reported);
         }
         return !changes.isEmpty();
     }

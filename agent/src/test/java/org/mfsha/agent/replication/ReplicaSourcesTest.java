@@ -48,9 +48,10 @@ final class ReplicaSourcesTest {
     void reportsLostChangesWhenRebuildingFromLeaderDespiteCorruptChangelog() throws Exception {
         Files.writeString(
                 directory.resolve("changelog.0.mfs"),
-                "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n");
+                "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n"
+                        + "14: 6|SESDISCONNECTED(1)\n");
         var data = new DiskData(
-                directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 14, List.of(), Optional.empty());
+                directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 15, List.of(), Optional.empty());
         var following = new FollowedLeader(
                 new KnownLeader(LEADER, LEADER_LINEAGE), Route.to(new InetSocketAddress("10.0.0.2", 9419)), false);
         var step = new Step.BuildReplica(Step.Source.LEADER, Optional.of(new Step.Lost(11, 8)));

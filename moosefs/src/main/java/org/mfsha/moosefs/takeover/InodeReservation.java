@@ -18,6 +18,9 @@ import java.util.UUID;
  * replay of UNLINK ignores the protection (fs_univ_create and fs_univ_unlink, 4.59.2).
  */
 final class InodeReservation {
+    /** Starts the name of the directory in the root that the first operation creates and the last one removes. */
+    static final String NAME_PREFIX = ".mfsha-";
+
     private static final int BRANCH_INODES = 64;
 
     /** Keeps the largest reservation within {@link TakeoverEntries#INODE_RESERVATION_ENTRIES}. */
@@ -46,7 +49,7 @@ final class InodeReservation {
     }
 
     private List<String> generate(long count) {
-        String name = ".mfsha-" + UUID.randomUUID();
+        String name = NAME_PREFIX + UUID.randomUUID();
         long top = unlinkLater(FreeInodeTracker.ROOT, name, create(FreeInodeTracker.ROOT, name, DIRECTORY));
         long pipe = create(top, "pipe", PIPE);
         long empty = create(top, "empty", DIRECTORY);

@@ -7,6 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -30,6 +31,22 @@ class FreeInodeTrackerTest {
         planner.plan(new LostTail(true, 200_000)).forEach(planner::accept);
 
         assertThat(planner.reservedInodes().getFirst()).isBetween(1_200_000, 1_220_000);
+    }
+
+    @Test
+    void lostTakeoverEntriesAreNotReportedEvenIfTheLossStartsAmongThem() throws Exception {
+        List<ChangelogEntry> entries = new ArrayList<>(plannerAfter("1|SESSION():5", "1|ACQUIRE(5,2)", "1|TRUNC(2,0):7")
+                .takeoverEntries()
+                .plan(13, NOW, new LostTail(true, 1), true)
+                .entries());
+        entries.add(new ChangelogEntry(13 + entries.size(), NOW + "|CREATE(1,file,1,420,0,0,0,0):4"));
+        var describer = new LostChangeDescriber(PathResolver.empty());
+        List<LostChange> lost = entries.stream().map(describer::describe).toList();
+        assertThat(lost).extracting(LostChange::operation).contains("SNAPSHOT", "CHUNKADD", "NEXTCHUNKID", "SESSION");
+
+        for (int first : new int[] {0, 1, 40}) {
+            assertThat(Bookkeeping.removeFrom(lost.subList(first, lost.size()))).containsExactly(lost.getLast());
+        }
     }
 
     @Test
