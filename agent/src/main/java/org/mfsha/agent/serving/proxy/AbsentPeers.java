@@ -3,19 +3,30 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Reports the clients and chunkservers that were connected to the previous leader and have not reconnected after a
  * takeover. Thread-safe.
+ *
+ * <p>Peers are identified by their addresses, which can change with the leader. A container on a candidate has its own
+ * address while that host is the leader, and otherwise the host's. Such peers count as reconnected if as many
+ * additional ones have connected.
  */
 final class AbsentPeers {
     private static final Logger LOG = System.getLogger(AbsentPeers.class.getName());
@@ -32,18 +43,39 @@ final class AbsentPeers {
 
     private static final int MAX_LISTED = 20;
 
-    /** Lists the peers that are connected now, in the form {@code client 10.0.0.7}. */
-    interface Source {
-        Collection<String> connected() throws IOException;
+    /** One connection of a {@code client} or {@code chunkserver}, with its dotted IPv4 address. */
+    record Peer(String kind, String address) {
+        @Override
+        public String toString() {
+            return kind + " " + address;
+        }
     }
 
-    private final SortedSet<String> absent;
+    /** Lists the peers that are connected now. */
+    interface Source {
+        Collection<Peer> connected() throws IOException;
+    }
+
+    private final List<Peer> expected;
+    private final List<Peer> absent;
     private final Source source;
+    private final Predicate<String> mayChange;
     private volatile Optional<String> problem = Optional.empty();
 
-    AbsentPeers(Collection<String> expected, Source source) {
-        this.absent = new TreeSet<>(expected);
+    /** @param mayChange tests whether the peer that had an address may have another one now */
+    AbsentPeers(List<Peer> expected, Source source, Predicate<String> mayChange) {
+        this.expected = expected;
+        this.absent = new ArrayList<>(expected);
         this.source = source;
+        this.mayChange = mayChange;
+    }
+
+    /** Returns false only for another host in the virtual IP's network, which reaches every leader directly. */
+    static boolean mayChange(String address, InetAddress virtualIp, List<AssignedAddress> local) {
+        Inet4Address peer = Inet4Address.ofLiteral(address);
+        return local.stream().anyMatch(own -> own.address().equals(peer))
+                || local.stream()
+                        .noneMatch(own -> own.subnetContains(peer) && own.subnetContains((Inet4Address) virtualIp));
     }
 
     /** Polls until all peers have reconnected, the reporting period has ended, or the latch is released. */
@@ -66,7 +98,7 @@ final class AbsentPeers {
     synchronized boolean poll() {
         try {
             if (!absent.isEmpty()) {
-                absent.removeAll(source.connected());
+                removeReconnected(source.connected());
             }
         } catch (IOException e) {
             LOG.log(
@@ -75,19 +107,35 @@ final class AbsentPeers {
                     e.getMessage());
             return true;
         }
+        List<String> names =
+                absent.stream().map(Peer::toString).distinct().sorted().toList();
         Optional<String> current = absent.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         "some hosts have not reconnected since the takeover: "
                                 + String.join(
-                                        ", ", absent.stream().limit(MAX_LISTED).toList())
-                                + (absent.size() > MAX_LISTED ? " and " + (absent.size() - MAX_LISTED) + " more" : "")
+                                        ", ", names.stream().limit(MAX_LISTED).toList())
+                                + (names.size() > MAX_LISTED ? " and " + (names.size() - MAX_LISTED) + " more" : "")
                                 + "; check that they are up, that they can reach the virtual IP on this host, and that the exports admit them");
         if (current.isPresent() && !current.equals(problem)) {
             LOG.log(Level.WARNING, current.get());
         }
         problem = current;
         return current.isPresent();
+    }
+
+    private void removeReconnected(Collection<Peer> connected) {
+        absent.removeAll(Set.copyOf(connected));
+        List<Peer> additional = new ArrayList<>(connected);
+        expected.forEach(additional::remove);
+        Map<String, List<Peer>> movable = absent.stream()
+                .filter(peer -> mayChange.test(peer.address()))
+                .collect(Collectors.groupingBy(Peer::kind));
+        movable.forEach((kind, peers) -> {
+            if (additional.stream().filter(peer -> peer.kind().equals(kind)).count() >= peers.size()) {
+                absent.removeAll(peers);
+            }
+        });
     }
 
     Optional<String> problem() {

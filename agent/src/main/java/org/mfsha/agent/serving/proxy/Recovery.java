@@ -29,7 +29,9 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.serving.proxy.AbsentPeers.Peer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -136,35 +138,40 @@ public final class Recovery implements AutoCloseable {
                 BootClock.nanos() - predecessor.outage().orElse(UNKNOWN_OUTAGE).toNanos();
         this.absentPeers = new AbsentPeers(
                 Stream.concat(
-                                names("chunkserver", awaitedChunkservers, Set.of()),
-                                names("client", formerClients, predecessor.lostHost()))
+                                peers("chunkserver", awaitedChunkservers, Set.of()),
+                                peers("client", formerClients, predecessor.lostHost()))
                         .toList(),
-                () -> connectedPeers(config.master().ports().chunkservers()));
+                () -> connectedPeers(config.master().ports().chunkservers()),
+                address -> AbsentPeers.mayChange(
+                        address,
+                        virtualIp.clientEndpoint().getAddress(),
+                        Host.local().addresses()));
         this.sockets = openProxy();
     }
 
-    private static Stream<String> names(String kind, List<ClientConnection> connections, Set<String> excluded) {
+    private static Stream<Peer> peers(String kind, List<ClientConnection> connections, Set<String> excluded) {
         return connections.stream()
                 .map(connection -> connection.client().getAddress().getHostAddress())
                 .filter(address -> !excluded.contains(address))
-                .map(address -> kind + " " + address);
+                .map(address -> new Peer(kind, address));
     }
 
     /**
      * Lists the connected clients and chunkservers. A client counts only if it has a session, because a client that the
      * exports refuse keeps reconnecting.
      */
-    private List<String> connectedPeers(int chunkserverPort) throws IOException {
+    private List<Peer> connectedPeers(int chunkserverPort) throws IOException {
         try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
             return Stream.concat(
-                            probe.clients().clients().stream().map(client -> "client " + client.address()),
+                            probe.clients().clients().stream().map(client -> new Peer("client", client.address())),
                             TcpConnections.established(
                                             List.of((Inet4Address)
                                                     virtualIp.clientEndpoint().getAddress()),
                                             Set.of(chunkserverPort))
                                     .stream()
-                                    .map(connection -> "chunkserver "
-                                            + connection.remote().getAddress().getHostAddress()))
+                                    .map(connection -> new Peer(
+                                            "chunkserver",
+                                            connection.remote().getAddress().getHostAddress())))
                     .toList();
         }
     }

@@ -2,23 +2,75 @@ package org.mfsha.agent.serving.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.agent.serving.proxy.AbsentPeers.Peer;
 
+/** The previous leader has the address 10.0.0.11. */
 final class AbsentPeersTest {
+    private static final List<AssignedAddress> NEW_LEADER = List.of(
+            new AssignedAddress("eth0", Inet4Address.ofLiteral("10.0.0.12"), 24),
+            new AssignedAddress("docker0", Inet4Address.ofLiteral("172.17.0.1"), 16));
+
+    private final List<Peer> connected = new ArrayList<>();
+
+    private AbsentPeers expecting(List<Peer> expected) {
+        return new AbsentPeers(
+                expected,
+                () -> connected,
+                address -> AbsentPeers.mayChange(address, Inet4Address.ofLiteral("10.0.0.100"), NEW_LEADER));
+    }
+
+    private static List<Peer> clients(String addresses) {
+        return Stream.of(addresses.split(" ", -1))
+                .map(address -> new Peer("client", address))
+                .toList();
+    }
+
     @Test
     void reportsPeersUntilEachHasReconnectedOnce() {
-        List<String> connected = new ArrayList<>(List.of("client 10.0.0.1"));
-        var peers = new AbsentPeers(List.of("client 10.0.0.1", "chunkserver 10.0.0.2"), () -> connected);
+        var client = new Peer("client", "10.0.0.1");
+        var chunkserver = new Peer("chunkserver", "10.0.0.2");
+        connected.add(client);
+        AbsentPeers peers = expecting(List.of(client, chunkserver));
 
         assertThat(peers.poll()).isTrue();
         assertThat(peers.problem().orElseThrow())
                 .contains("chunkserver 10.0.0.2")
                 .doesNotContain("10.0.0.1");
 
-        connected.set(0, "chunkserver 10.0.0.2");
+        connected.set(0, chunkserver);
         assertThat(peers.poll()).isFalse();
         assertThat(peers.problem()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "172.17.0.2, 10.0.0.11",
+        "10.0.0.12, 172.17.0.2",
+        "172.17.0.2 10.0.0.12, 10.0.0.11 172.17.0.2",
+        "172.17.0.2 172.17.0.3 10.0.0.11, 10.0.0.11 10.0.0.11 10.0.0.11"
+    })
+    void recognizesContainersOnCandidatesAtTheirNewAddresses(String before, String after) {
+        connected.addAll(clients(after));
+
+        assertThat(expecting(clients(before)).poll()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"172.17.0.2 10.0.0.7, 10.0.0.11 10.0.0.8, 10.0.0.7", "172.17.0.2 10.0.0.11, 10.0.0.11, 172.17.0.2"})
+    void reportsAbsentClientBesideContainersAndNewClients(String before, String after, String absent) {
+        connected.addAll(clients(after));
+        connected.add(new Peer("chunkserver", "10.0.0.9"));
+        AbsentPeers peers = expecting(clients(before));
+
+        assertThat(peers.poll()).isTrue();
+        assertThat(peers.problem().orElseThrow()).contains(": client " + absent + ";");
     }
 }
