@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
                     "",
             "Columns: Ready shows whether the node is a hot standby that can take over immediately. Position is the node's log position, as epoch:version. Lag is the number of changelog entries by which the node is behind the leader. Last seen is the time since the last message from the node. Clock offset is how far the node's clock is ahead of the local clock.",
                     "",
-            "Roles: leader; standby; rebuilding (not ready to take over yet); preparing (about to start or stop serving); suspended (a leader that has lost its quorum and is not serving); down (a leader whose mfsmaster exited during a pause); maintenance; witness; unreachable.",
+            "Roles: leader; standby; rebuilding (has not loaded the metadata yet); preparing (about to start or stop serving); suspended (a leader that has lost its quorum and is not serving); down (a leader whose mfsmaster exited during a pause); maintenance; witness; unreachable.",
                     ""
         })
 final class StatusCommand implements Callable<Integer> {

@@ -309,6 +309,11 @@ public final class ReplicaController
         return standbyController.status();
     }
 
+    /** Returns whether this node has a standby that has loaded its replica. Does not block. */
+    public boolean isLoaded() {
+        return shared.state instanceof ReplicaState.Hot;
+    }
+
     /** Returns why this node cannot take over immediately, most important first; empty if it can or is already serving. */
     public List<Condition> blockers() {
         return switch (shared.state) {

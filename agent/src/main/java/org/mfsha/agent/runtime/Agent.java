@@ -35,6 +35,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -150,7 +151,10 @@ public final class Agent implements AutoCloseable {
         Optional<ReplicaController> replica = candidate.map(Candidate::replica);
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),
-                () -> members.cluster().self().kind());
+                current -> Role.of(
+                        current,
+                        members.cluster().self().kind(),
+                        replica.filter(ReplicaController::isLoaded).isPresent()));
         var takeoverTimer = new TakeoverTimer(Duration.ofMillis(config.value(Key.DETECTION_MILLIS)));
         ElectionStateMachine voter = VoterTable.isBlankVoter(members.cluster(), voterState)
                 ? new BlankVoterFilter(

@@ -68,7 +68,8 @@ final class HeartbeatBuilder {
     PeerStatus build() {
         Coordinator.View current = view.get();
         long now = BootClock.nanos();
-        Role role = Role.of(current, kind.get());
+        Role role = Role.of(
+                current, kind.get(), replica.filter(ReplicaController::isLoaded).isPresent());
         Optional<String> maintenanceReason = maintenance.flatMap(Maintenance::blocker);
         boolean inMaintenance =
                 maintenanceReason.isPresent() && current.leading().isEmpty() && role != Role.SUPERSEDED;

@@ -5,9 +5,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.linux.ServiceManager;
 
@@ -22,16 +21,16 @@ final class SystemdNotifier {
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
     private final Optional<ServiceManager> manager;
-    private final Supplier<NodeKind> kind;
+    private final Function<Coordinator.View, Role> role;
     private final long intervalNanos;
     private volatile boolean started;
     private String lastStatus = "";
     private long lastSentNanos;
 
     /** @param manager empty if no service manager expects notifications */
-    SystemdNotifier(Optional<ServiceManager> manager, Supplier<NodeKind> kind) {
+    SystemdNotifier(Optional<ServiceManager> manager, Function<Coordinator.View, Role> role) {
         this.manager = manager;
-        this.kind = kind;
+        this.role = role;
         this.intervalNanos = manager.flatMap(ServiceManager::watchdogTimeout)
                 .map(watchdogTimeout -> watchdogTimeout.dividedBy(3))
                 .orElse(DEFAULT_INTERVAL)
@@ -67,7 +66,7 @@ final class SystemdNotifier {
     }
 
     private String formatStatus(Coordinator.View view) {
-        return Role.of(view, kind.get()).label()
+        return role.apply(view).label()
                 + view.leader()
                         .map(leader -> "; " + leader + " is the leader in epoch " + view.leaderEpoch())
                         .orElse("; no leader");

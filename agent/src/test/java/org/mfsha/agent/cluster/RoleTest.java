@@ -21,28 +21,38 @@ final class RoleTest {
         "SALVAGING, preparing"
     })
     void mapsLeaderStageToRole(LeaderStage stage, String label) {
-        assertThat(Role.of(Views.leading(stage), NodeKind.CANDIDATE).label()).isEqualTo(label);
+        assertThat(Role.of(Views.leading(stage), NodeKind.CANDIDATE, false).label())
+                .isEqualTo(label);
     }
 
     @Test
     void nonCandidateIsWitness() {
-        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.WITNESS)).isEqualTo(Role.WITNESS);
-        assertThat(Role.of(Views.following("other"), NodeKind.WITNESS)).isEqualTo(Role.WITNESS);
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.WITNESS, false))
+                .isEqualTo(Role.WITNESS);
+        assertThat(Role.of(Views.following("other"), NodeKind.WITNESS, false)).isEqualTo(Role.WITNESS);
     }
 
     @Test
     void hotCandidateIsStandbyWithOrWithoutLeader() {
-        assertThat(Role.of(Views.idle(Views.HOT), NodeKind.CANDIDATE)).isEqualTo(Role.STANDBY);
-        assertThat(Role.of(Views.following("other"), NodeKind.CANDIDATE)).isEqualTo(Role.STANDBY);
+        assertThat(Role.of(Views.idle(Views.HOT), NodeKind.CANDIDATE, false)).isEqualTo(Role.STANDBY);
+        assertThat(Role.of(Views.following("other"), NodeKind.CANDIDATE, false)).isEqualTo(Role.STANDBY);
     }
 
     @Test
     void candidateWithoutHotStandbyIsRebuilding() {
-        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.CANDIDATE)).isEqualTo(Role.REBUILDING);
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.CANDIDATE, false))
+                .isEqualTo(Role.REBUILDING);
+    }
+
+    @Test
+    void loadedCandidateIsStandbyAlthoughItCannotTakeOver() {
+        assertThat(Role.of(Views.idle(ReplicaStatus.EMPTY), NodeKind.CANDIDATE, true))
+                .isEqualTo(Role.STANDBY);
     }
 
     @Test
     void campaigningCandidateIsPreparing() {
-        assertThat(Role.of(Views.campaigning("CatchUp"), NodeKind.CANDIDATE)).isEqualTo(Role.PREPARING);
+        assertThat(Role.of(Views.campaigning("CatchUp"), NodeKind.CANDIDATE, false))
+                .isEqualTo(Role.PREPARING);
     }
 }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.NodeKind;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeSocket;
@@ -47,7 +48,8 @@ final class SystemdNotifierTest {
 
     private SystemdNotifier notifierWithWatchdogTimeout(String micros) throws LinuxException {
         Map<String, String> environment = Map.of("NOTIFY_SOCKET", directory + "/notify", "WATCHDOG_USEC", micros);
-        return new SystemdNotifier(ServiceManager.fromEnvironment(environment), () -> NodeKind.CANDIDATE);
+        return new SystemdNotifier(
+                ServiceManager.fromEnvironment(environment), view -> Role.of(view, NodeKind.CANDIDATE, false));
     }
 
     private Optional<String> received() throws LinuxException {

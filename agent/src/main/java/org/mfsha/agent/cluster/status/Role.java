@@ -15,9 +15,9 @@ public enum Role {
     DOWN,
     /** The node is about to start or stop serving. */
     PREPARING,
-    /** The node is a hot standby and can take over immediately. */
+    /** The node is a candidate that has loaded its replica. It can take over immediately if it is also hot. */
     STANDBY,
-    /** The node is a candidate that is not yet ready to take over. */
+    /** The node is a candidate that has not loaded its replica yet. */
     REBUILDING,
     /** The node is in maintenance mode and must not become the leader. */
     MAINTENANCE,
@@ -45,8 +45,12 @@ public enum Role {
                 .orElse(UNKNOWN);
     }
 
-    /** Returns the role of the local node, which is of the given kind. */
-    public static Role of(Coordinator.View view, NodeKind kind) {
+    /**
+     * Returns the role of the local node, which is of the given kind.
+     *
+     * @param loaded whether its mfsmaster has loaded the replica, even if something else prevents a takeover
+     */
+    public static Role of(Coordinator.View view, NodeKind kind, boolean loaded) {
         if (view.leading().isPresent()) {
             LeaderStage stage = view.leading().get();
             return switch (stage) {
@@ -65,6 +69,6 @@ public enum Role {
         if (view.campaignStage().isPresent()) {
             return PREPARING;
         }
-        return view.localStatus().hot() ? STANDBY : REBUILDING;
+        return loaded || view.localStatus().hot() ? STANDBY : REBUILDING;
     }
 }

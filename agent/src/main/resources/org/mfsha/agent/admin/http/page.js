@@ -91,7 +91,7 @@ function toSentence(text) {
 }
 
 const ROLE_LABELS = {
-  leader: "leader", standby: "hot standby", witness: "witness", rebuilding: "not ready",
+  leader: "leader", standby: "not ready", witness: "witness", rebuilding: "not ready",
   preparing: "taking over or stopping", suspended: "suspended: no quorum", down: "mfsmaster is not running",
   maintenance: "maintenance mode", remote: "remote standby", superseded: "superseded by a new cluster",
   unreachable: "unreachable"
@@ -293,7 +293,8 @@ function updateCard(card, node, status) {
     (!node.reachable ? " unreachable" : node.notReadyReason || node.degradations?.length ? " impaired" : "");
   const facts = [agents[node.name] && new URL(agents[node.name]).hostname, node.moosefsVersion && "MooseFS " + node.moosefsVersion];
   setText(card.querySelector(".facts"), facts.filter(Boolean).join(" · "));
-  setText(card.querySelector(".role"), ROLE_LABELS[node.role] || node.role);
+  setText(card.querySelector(".role"), node.role === "standby" && node.hot ? "hot standby"
+    : ROLE_LABELS[node.role] || node.role);
   setText(card.querySelector(".detail"), nodeDetail(node, status));
 }
 
