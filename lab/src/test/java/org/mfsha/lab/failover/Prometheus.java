@@ -1,23 +1,32 @@
 package org.mfsha.lab.failover;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * Runs a Prometheus server on a lab host that scrapes the agents every second. The server is stopped together with the
- * lab.
+ * Runs a Prometheus server on a lab host, with the configuration from the operations guide and the shipped alerting
+ * rules. The server is stopped together with the lab.
  */
 final class Prometheus {
-    static final Path PROGRAM = Path.of("/usr/bin/prometheus");
-
+    private static final Path PROGRAM = Path.of("/usr/bin/prometheus");
+    private static final Path ROOT = Path.of(System.getProperty("mfsha.root", ""));
     private static final String ADDRESS = "127.0.0.1:9090";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     private final Host host;
 
@@ -25,15 +34,17 @@ final class Prometheus {
         this.host = host;
     }
 
-    /**
-     * Starts Prometheus on a host.
-     *
-     * @param scrapeConfig the scrape configuration for prometheus.yml, as given in docs/how-to/operations.md
-     */
-    static Prometheus start(Host host, String scrapeConfig) throws IOException {
+    /** Starts Prometheus on a client, and waits until it has scraped all three agents. */
+    static Prometheus start(Cluster cluster) throws IOException, InterruptedException, TimeoutException {
+        assumeTrue(Files.isExecutable(PROGRAM), "scripts/setup --tests installs " + PROGRAM);
+        String guide = Files.readString(ROOT.resolve("docs/how-to/operations.md"));
+        int start = guide.indexOf("scrape_configs:");
+        Host host = cluster.lab().host("client1");
         Path directory = Files.createDirectory(host.directory().resolve("prometheus"));
         Path configuration = Files.writeString(
-                directory.resolve("prometheus.yml"), "global:\n  scrape_interval: 1s\n" + scrapeConfig);
+                directory.resolve("prometheus.yml"),
+                guide.substring(start, guide.indexOf("```", start)) + "rule_files: ["
+                        + ROOT.resolve("packaging/prometheus/alerts.yml").toAbsolutePath() + "]\n");
         Commands.start(
                 host.namespace()
                         .inside(List.of(
@@ -42,26 +53,48 @@ final class Prometheus {
                                 "--storage.tsdb.path=" + directory.resolve("data"),
                                 "--web.listen-address=" + ADDRESS)),
                 host.logDirectory().resolve("prometheus.log"));
-        return new Prometheus(host);
+        var prometheus = new Prometheus(host);
+        Await.until(
+                "Prometheus to start",
+                Cluster.TIMEOUT,
+                () -> prometheus.get("/-/ready").exit() == 0);
+        Await.until(
+                "Prometheus to scrape every agent",
+                Cluster.TIMEOUT,
+                () -> prometheus.query("mfsha_info").size() == 3);
+        return prometheus;
     }
 
-    /** Returns the number of time series that an expression currently yields, or 0 while Prometheus is starting. */
-    int countSeries(String expression) throws IOException, InterruptedException {
-        Commands.Result response = Commands.tryRun(host.namespace()
-                .inside(List.of(
-                        "curl",
-                        "-sG",
-                        "--data-urlencode",
-                        "query=" + expression,
-                        "http://" + ADDRESS + "/api/v1/query")));
-        if (!response.output().startsWith("{")) {
-            return 0; // Prometheus is not listening yet, or replied "Service Unavailable".
-        }
-        Map<String, Object> json = JSON.std.mapFrom(response.output());
-        if (json.get("data") instanceof Map<?, ?> data && data.get("result") instanceof List<?> result) {
-            return result.size();
+    /** Returns the labels of each time series that an expression currently yields. */
+    List<String> query(String expression) throws IOException, InterruptedException {
+        Commands.Result response = get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        if (response.exit() == 0
+                && JSON.std.mapFrom(response.output()).get("data") instanceof Map<?, ?> data
+                && data.get("result") instanceof List<?> result) {
+            return result.stream()
+                    .map(series -> String.valueOf(((Map<?, ?>) series).get("metric")))
+                    .toList();
         }
         throw new IOException(expression + ": " + response.output());
+    }
+
+    /** Waits until an expression yields a time series, or until it yields none. Returns the last result. */
+    List<String> await(String expression, boolean present, Duration timeout) throws IOException, InterruptedException {
+        try {
+            return Await.value((present ? "" : "the end of ") + expression, timeout, () -> {
+                Thread.sleep(POLL_INTERVAL); // Each query starts a process, and results change only every few seconds.
+                return Optional.of(query(expression)).filter(found -> found.isEmpty() != present);
+            });
+        } catch (TimeoutException timedOut) {
+            throw new AssertionError(
+                    timedOut.getMessage() + "; alerts: " + query("ALERTS") + "; problems: "
+                            + query("mfsha_problems > 0"),
+                    timedOut);
+        }
+    }
+
+    private Commands.Result get(String path) throws IOException, InterruptedException {
+        return Commands.tryRun(host.namespace().inside(List.of("curl", "-sSf", "http://" + ADDRESS + path)));
     }
 
     /**

@@ -106,26 +106,16 @@ class StatusPageLabTest extends SharedClusterTests {
         }
     }
 
-    /** Prometheus uses the scrape configuration from docs/how-to/operations.md. */
     @Test
     void everyDashboardPanelHasData() throws Exception {
-        assumeTrue(Files.isExecutable(Prometheus.PROGRAM), "scripts/setup --tests installs " + Prometheus.PROGRAM);
         Path root = Path.of(System.getProperty("mfsha.root", ""));
-        String guide = Files.readString(root.resolve("docs/how-to/operations.md"));
-        String scrape = guide.substring(guide.indexOf("scrape_configs:"));
-        Prometheus prometheus =
-                Prometheus.start(cluster.lab().host("client1"), scrape.substring(0, scrape.indexOf("```")));
-        Await.until(
-                "Prometheus to scrape every agent", Cluster.TIMEOUT, () -> prometheus.countSeries("mfsha_info") == 3);
+        Prometheus prometheus = Prometheus.start(cluster);
         cluster.lab().switchover(Optional.empty()); // One panel shows takeovers, so it needs one to have data.
 
         List<String> expressions = Prometheus.expressions(root.resolve("packaging/grafana/mfsha.json"));
         assertThat(expressions).hasSizeGreaterThan(10);
         for (String expression : expressions) {
-            Await.until(
-                    "data for the expression " + expression,
-                    Cluster.TIMEOUT,
-                    () -> prometheus.countSeries(expression) > 0);
+            prometheus.await(expression, true, Cluster.TIMEOUT);
         }
     }
 
