@@ -19,6 +19,7 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -94,6 +95,12 @@ final class StatusCollector {
         Optional<NoLeader> noLeader = leader.isPresent()
                 ? Optional.empty()
                 : Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause));
+        List<Problem> found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
+        if (found.stream().anyMatch(StatusCollector::explainsSilence)) {
+            nodes.replaceAll(
+                    node -> node.role() == Role.LEADER ? node.without(ProblemId.VIRTUAL_IP_UNREACHABLE) : node);
+            found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
+        }
         return new Status(
                 members.cluster().self().name(),
                 leader,
@@ -107,10 +114,15 @@ final class StatusCollector {
                 virtualIpHolder,
                 nodes,
                 history.last(),
-                allProblems(nodes, pause, leader.flatMap(_ -> synchronous)),
+                found,
                 pause,
                 synchronous,
                 leader.flatMap(this::recovery));
+    }
+
+    /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */
+    private static boolean explainsSilence(Problem problem) {
+        return problem.id().impact() == Impact.OUTAGE && problem.id() != ProblemId.VIRTUAL_IP_UNREACHABLE;
     }
 
     /** Returns the local recovery state if this node is the leader, otherwise the leader's latest report. */

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
@@ -20,6 +22,7 @@ import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
@@ -120,14 +123,38 @@ final class ReadinessTest {
         assertThat(node.cluster.health().degradationsOf("m2")).isEmpty();
     }
 
-    @Test
-    void statusListsTheProblemThatAPeerHasShared() {
-        var collector = new StatusCollector(
+    private StatusCollector collector() {
+        return new StatusCollector(
                 node.cluster,
                 new Witness(node.cluster.members().config(), node.cluster, monitor),
                 new PauseTracker(Optional::empty),
                 new RecoveryTracker(),
                 List::of);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MASTER_HUNG, false", "MASTER_BUSY, false", "CLIENTS_BLOCKED, false", "DISK_FAILED, true"})
+    void statusBlamesTheNetworkOnlyIfNothingElseExplainsTheSilence(ProblemId other, boolean blamed) {
+        StatusCollector collector = collector();
+        var found =
+                List.of(new Degradation("m1", other, ""), new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
+
+        Await.asserted(
+                "the status",
+                () -> { // A report expires, and the first status is slow.
+                    receiveHeartbeat(Role.LEADER, 0);
+                    node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, ""));
+                    List<ProblemId> ids = collector.collect().problems().stream()
+                            .map(Problem::id)
+                            .toList();
+                    assertThat(ids).contains(other);
+                    assertThat(ids.contains(ProblemId.VIRTUAL_IP_UNREACHABLE)).isEqualTo(blamed);
+                });
+    }
+
+    @Test
+    void statusListsTheProblemThatAPeerHasShared() {
+        StatusCollector collector = collector();
         var shared = new Degradation("m1", ProblemId.DISK_FAILED, "m1: cannot write");
 
         Await.until(

@@ -144,7 +144,7 @@ public final class ClientPathMonitor {
             if (reachability.record(endpoint, success || isOnLink(endpoint), success, BootClock.nanos())) {
                 failure = Optional.of(
                         self + " gets no reply from " + endpoint.getHostString() + ":" + endpoint.getPort()
-                                + ", so clients may hang. Unless mfsmaster is busy, open the port in the firewalls of both nodes");
+                                + ", so clients may hang. Open the port in the firewalls of both nodes");
             }
         }
         findings.set(subject, failure);

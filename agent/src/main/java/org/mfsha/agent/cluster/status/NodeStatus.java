@@ -44,6 +44,25 @@ public record NodeStatus(
         degradations = List.copyOf(degradations);
     }
 
+    /** Returns a copy without the degradations that have the given cause. */
+    public NodeStatus without(ProblemId cause) {
+        return new NodeStatus(
+                name,
+                kind,
+                role,
+                reachable,
+                hot,
+                notReadyReason,
+                epoch,
+                position,
+                lagEntries,
+                moosefsVersion,
+                lastSeenMillis,
+                clockOffsetMillis,
+                degradations.stream().filter(found -> found.cause() != cause).toList(),
+                notReadyId);
+    }
+
     /** Returns whether the node is a remote standby. */
     public boolean isRemote() {
         return kind.equals(NodeKind.REMOTE.label());
