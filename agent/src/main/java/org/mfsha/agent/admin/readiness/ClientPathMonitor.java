@@ -63,7 +63,7 @@ public final class ClientPathMonitor {
     private final String self;
     private final PathFindings findings;
     private Optional<NodeId> leader = Optional.empty();
-    private LeaderReachability reachability = new LeaderReachability();
+    private LeaderReachability reachability = new LeaderReachability(false);
 
     public ClientPathMonitor(Cluster cluster, VirtualIp virtualIp) {
         this.cluster = cluster;
@@ -82,7 +82,7 @@ public final class ClientPathMonitor {
         Coordinator.View view = cluster.view().get();
         if (!view.leader().equals(leader)) {
             leader = view.leader();
-            reachability = new LeaderReachability();
+            reachability = new LeaderReachability(findings.isReplaced());
             findings.onLeaderChanged();
         }
         rehearse();
@@ -142,9 +142,8 @@ public final class ClientPathMonitor {
             boolean success = query(endpoint);
             allReplied &= success;
             if (reachability.record(endpoint, success || isOnLink(endpoint), success, BootClock.nanos())) {
-                failure = Optional.of(
-                        self + " gets no reply from " + endpoint.getHostString() + ":" + endpoint.getPort()
-                                + ", so clients may hang. Open the port in the firewalls of both nodes");
+                failure = Optional.of(self + " gets no reply from " + endpoint.getHostString() + ":"
+                        + endpoint.getPort() + ", so clients may hang. Open the port in the firewalls of both nodes");
             }
         }
         findings.set(subject, failure);

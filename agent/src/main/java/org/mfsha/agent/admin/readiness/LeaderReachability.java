@@ -24,6 +24,12 @@ final class LeaderReachability {
 
     private final Set<InetSocketAddress> reached = new HashSet<>();
     private final Map<InetSocketAddress, Failing> failing = new HashMap<>();
+    private final long firstTimeout;
+
+    /** @param duringOutage whether the previous leader was unreachable too, so that clients are already waiting */
+    LeaderReachability(boolean duringOutage) {
+        this.firstTimeout = duringOutage ? TIMEOUT : FIRST_TIMEOUT;
+    }
 
     /**
      * Records the result of a query, and returns whether the endpoint now counts as unreachable.
@@ -41,6 +47,6 @@ final class LeaderReachability {
                 reached.stream().anyMatch(other -> other.getAddress().equals(endpoint.getAddress()));
         return (onLink || reached.contains(endpoint))
                 && state.count >= MIN_FAILURES
-                && now - state.since >= (addressHasMoved ? TIMEOUT : FIRST_TIMEOUT);
+                && now - state.since >= (addressHasMoved ? TIMEOUT : firstTimeout);
     }
 }

@@ -96,9 +96,14 @@ final class PathFindings {
                         + " minutes. Correct its firewall, and test it with `mfsha switchover --force`");
     }
 
+    /** Returns whether {@link #onReplaced} is still in effect. */
+    boolean isReplaced() {
+        return findings.containsKey(replaced);
+    }
+
     /** @param superseded whether this node serves again, or the leader's own test shows the fault and will show its repair */
     void expireReplacement(boolean superseded, long now) {
-        if (findings.containsKey(replaced) && (superseded || isDue(replaced, Duration.ZERO, now))) {
+        if (isReplaced() && (superseded || isDue(replaced, Duration.ZERO, now))) {
             findings.remove(replaced);
         }
     }

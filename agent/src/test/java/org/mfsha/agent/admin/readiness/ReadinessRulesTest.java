@@ -61,9 +61,16 @@ final class ReadinessRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, true, 3", "false, true, 3", "true, false, 45", "false, false, 100"})
-    void leaderIsUnreachableAfterRepeatedFailures(boolean onLink, boolean reachedBefore, int expectedSeconds) {
-        var reachability = new LeaderReachability();
+    @CsvSource({
+        "true, true, false, 3",
+        "false, true, false, 3",
+        "true, false, false, 45",
+        "true, false, true, 3",
+        "false, false, true, 100"
+    })
+    void leaderIsUnreachableAfterRepeatedFailures(
+            boolean onLink, boolean reachedBefore, boolean duringOutage, int expectedSeconds) {
+        var reachability = new LeaderReachability(duringOutage);
         var endpoint = new InetSocketAddress("10.0.0.100", 9421);
         assertThat(reachability.record(endpoint, onLink, reachedBefore, 0)).isFalse();
         int seconds = 0;
