@@ -1,7 +1,7 @@
 # Unit tests for alerts.yml. Run them with: promtool test rules alerts-test.yml
 rule_files:
 - alerts.yml
-evaluation_interval: 10s
+evaluation_interval: 5s
 tests:
 
 - name: no alert fires in a healthy cluster
@@ -76,6 +76,25 @@ tests:
       exp_annotations:
         summary: "No MooseFS master is serving; clients are blocked"
         command: "mfsha status"
+
+- name: mfsmaster is busy, then hangs, and is then killed, each too briefly for an alert
+  interval: 5s
+  input_series:
+  - series: 'mfsha_problems{job="mfsha", instance="m1", id="master-busy", severity="critical", impact="outage"}'
+    values: '0 1 0x8'
+  - series: 'mfsha_problems{job="mfsha", instance="m1", id="master-hung", severity="critical", impact="outage"}'
+    values: '0 0 1 1 0x6'
+  - series: 'mfsha_leader{job="mfsha", instance="m1"}'
+    values: '1 1 1 1 0 0 0 1x3'
+  alert_rule_test:
+  - eval_time: 25s
+    alertname: MfshaOutage
+    exp_alerts:
+    - exp_labels: { severity: critical, job: mfsha }
+      exp_annotations:
+        summary: "Clients are not served"
+        command: "mfsha status"
+  - { eval_time: 35s, alertname: MfshaOutage }
 
 - name: a cluster waits for the adoption of a running mfsmaster
   interval: 10s

@@ -2,12 +2,11 @@
 #
 #   scrape_configs:
 #   - job_name: mfsha
-#     scrape_interval: 10s
-#     scrape_timeout: 5s
+#     scrape_interval: 5s
 #     static_configs:
 #     - targets: [10.77.0.11:9431, 10.77.0.12:9431, 10.77.0.21:9431]
 #
-# With these intervals, an outage raises a critical alert within 45 s of its detection: 15 s for the scrape, 10 s until
+# With these intervals, an outage raises a critical alert within 35 s of its detection: 10 s for the scrape, 5 s until
 # the next evaluation, and 20 s in which the alert is pending. A switchover is too short for that.
 #
 # The agents label each problem with its severity and impact; see docs/reference/problems.md.
@@ -16,7 +15,7 @@
 # any node if it names none.
 groups:
 - name: mfsha
-  interval: 10s
+  interval: 5s
   rules:
 
   # ---------------------------------------------------------------- critical: clients are blocked or at risk
@@ -32,12 +31,16 @@ groups:
       command: "mfsha status"
 
   - alert: MfshaOutage
-    expr: max by (job, id) (mfsha_problems{severity="critical", impact="outage"}) > 0
+    # One alert for all causes, so that it stays pending if the cause changes or the leader is then lost.
+    expr: >-
+      max by (job) (mfsha_problems{severity="critical", impact="outage"}) > 0
+      or (max by (job) (max_over_time(mfsha_problems{severity="critical", impact="outage"}[30s])) > 0
+      and max by (job) (mfsha_leader) == 0)
     for: 20s
     labels:
       severity: critical
     annotations:
-      summary: "Clients are not served ({{ $labels.id }})"
+      summary: "Clients are not served"
       command: "mfsha status"
 
   - alert: MfshaMultipleLeaders

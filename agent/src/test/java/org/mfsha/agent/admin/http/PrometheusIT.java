@@ -130,7 +130,10 @@ final class PrometheusIT {
     }
 
     private static String firing(String time, List<ProblemId> ids, Predicate<ProblemId> expected) {
-        return "  - expr: count by (id, severity) (ALERTS{alertstate=\"firing\", id!=\"\"})\n    eval_time: " + time
+        // All outages share one alert, which has no ID.
+        return "  - expr: count by (id, severity) (ALERTS{alertstate='firing', id!=''}"
+                + " or mfsha_problems{impact='outage'}"
+                + " and on (severity) ALERTS{alertstate='firing', alertname='MfshaOutage'})\n    eval_time: " + time
                 + "\n    exp_samples: "
                 + ids.stream()
                         .filter(expected)
