@@ -48,8 +48,12 @@ final class ReplicaSourcesTest {
     void reportsLostChangesWhenRebuildingFromLeaderDespiteCorruptChangelog() throws Exception {
         Files.writeString(
                 directory.resolve("changelog.0.mfs"),
-                "10: 5|UNLINK(1,a):3\n11: 5|CREATE(1,b12: 5|UNLINK(1,c):4\n13: 5|UNLINK(1,d):5\n"
-                        + "14: 6|SESDISCONNECTED(1)\n");
+                """
+                10: 5|UNLINK(1,a):3
+                11: 5|CREATE(1,b12: 5|UNLINK(1,c):4
+                13: 5|UNLINK(1,d):5
+                14: 6|SESDISCONNECTED(1)
+                """);
         var data = new DiskData(
                 directory, List.of(), LOCAL_LINEAGE, OptionalLong.empty(), 77, 15, List.of(), Optional.empty());
         var following = new FollowedLeader(

@@ -1,9 +1,22 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.CHUNKADD;
+import static org.mfsha.moosefs.files.ChangelogOperation.CREATE;
+import static org.mfsha.moosefs.files.ChangelogOperation.NEXTCHUNKID;
+import static org.mfsha.moosefs.files.ChangelogOperation.SESCONNECTED;
+import static org.mfsha.moosefs.files.ChangelogOperation.SESDISCONNECTED;
+import static org.mfsha.moosefs.files.ChangelogOperation.SESSION;
+import static org.mfsha.moosefs.files.ChangelogOperation.SNAPSHOT;
+import static org.mfsha.moosefs.files.ChangelogOperation.UNLINK;
+import static org.mfsha.moosefs.files.ChangelogOperation.UNLOCK;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.files.ChangelogOperation;
 
 /**
  * Recognizes the lost entries that are not changes by a client: {@link TakeoverEntries}, and mfsmaster's own entries of
@@ -11,13 +24,18 @@ import java.util.regex.Pattern;
  */
 public final class Bookkeeping {
     private static final Set<String> OPERATIONS =
-            Set.of("SESCONNECTED", "SESDISCONNECTED", "SESSION", "UNLOCK", "CHUNKADD", "NEXTCHUNKID");
+            names(SESCONNECTED, SESDISCONNECTED, SESSION, UNLOCK, CHUNKADD, NEXTCHUNKID);
 
-    private static final Set<String> RESERVATION_OPERATIONS = Set.of("CREATE", "SNAPSHOT", "UNLINK");
+    private static final Set<String> RESERVATION_OPERATIONS = names(CREATE, SNAPSHOT, UNLINK);
     private static final Pattern RESERVATION_DIRECTORY =
             Pattern.compile("/" + Pattern.quote(InodeReservation.NAME_PREFIX) + "[0-9a-f-]{36}");
 
     private Bookkeeping() {}
+
+    /** A {@link LostChange} keeps the name, because its operation may be unknown. */
+    private static Set<String> names(ChangelogOperation... operations) {
+        return Stream.of(operations).map(ChangelogOperation::name).collect(Collectors.toUnmodifiableSet());
+    }
 
     /**
      * Returns the changes without such entries.
@@ -27,7 +45,7 @@ public final class Bookkeeping {
     public static List<LostChange> removeFrom(List<LostChange> changes) {
         List<LostChange> kept = new ArrayList<>();
         for (LostChange change : changes) {
-            if (isReservationDirectory(change, "UNLINK")) {
+            if (isReservationDirectory(change, UNLINK)) {
                 removeReservation(kept, change.seconds());
             } else if (!OPERATIONS.contains(change.operation())) {
                 kept.add(change);
@@ -43,12 +61,12 @@ public final class Bookkeeping {
                 && !changes.isEmpty()
                 && changes.getLast().seconds() == seconds
                 && RESERVATION_OPERATIONS.contains(changes.getLast().operation())) {
-            complete = isReservationDirectory(changes.removeLast(), "CREATE");
+            complete = isReservationDirectory(changes.removeLast(), CREATE);
         }
     }
 
-    private static boolean isReservationDirectory(LostChange change, String operation) {
-        return change.operation().equals(operation)
+    private static boolean isReservationDirectory(LostChange change, ChangelogOperation operation) {
+        return change.operation().equals(operation.name())
                 && change.path()
                         .filter(RESERVATION_DIRECTORY.asMatchPredicate())
                         .isPresent();
