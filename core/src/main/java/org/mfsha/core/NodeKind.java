@@ -9,8 +9,8 @@ public enum NodeKind {
     /** A node that only votes. It does not run mfsmaster and never becomes the leader. */
     WITNESS,
     /**
-     * A remote standby, which only replicates the metadata, like a learner in Raft. It does not vote, and no election or
-     * client waits for it. It becomes the leader only if the operator forces a new cluster on it.
+     * A remote standby, which only replicates the metadata, like a learner in Raft. It does not vote, and no election
+     * or client waits for it. It becomes the leader only if the operator forces a new cluster on it.
      */
     REMOTE;
 

@@ -11,10 +11,10 @@ package org.mfsha.core;
  *     of two clocks during one lease and the guard's reaction time
  * @param staggerNanos the delay between the campaigns of candidates of consecutive rank
  * @param retryNanos the interval at which an unanswered message is resent
- * @param electionTimeoutNanos the initial election timeout: how long a campaign waits for promises or acceptances before it is
- *     aborted
- * @param maxElectionTimeoutNanos the upper bound of the election timeout, which doubles with each vote that does not produce a
- *     leader
+ * @param electionTimeoutNanos the initial election timeout: how long a campaign waits for promises or acceptances
+ *     before it is aborted
+ * @param maxElectionTimeoutNanos the upper bound of the election timeout, which doubles with each vote that does not
+ *     produce a leader
  * @param catchUpNanos how long a campaign may spend fetching missing changelog entries before it is aborted
  * @param switchoverNanos how long a switchover may block clients before it is cancelled
  */

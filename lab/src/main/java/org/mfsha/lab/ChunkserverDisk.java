@@ -18,9 +18,9 @@ import java.util.zip.CRC32;
 /**
  * Writes one chunkserver's share of an {@link Installation}.
  *
- * <p>At startup a chunkserver reads the index file {@code .chunkdb} instead of scanning its disk, and registers every chunk in
- * it without checking that the chunk's file exists. All formats are from hddspacemgr.c ({@code hdd_folder_fastscan},
- * {@code hdd_add_chunk}; 3.0.117, 4.57.5 and 4.59.2).
+ * <p>At startup a chunkserver reads the index file {@code .chunkdb} instead of scanning its disk, and registers every
+ * chunk in it without checking that the chunk's file exists. All formats are from hddspacemgr.c
+ * ({@code hdd_folder_fastscan}, {@code hdd_add_chunk}; 3.0.117, 4.57.5 and 4.59.2).
  *
  * @param number the chunkserver, counted from 0
  * @param directory the disk as listed in {@code mfshdd.cfg}
@@ -83,8 +83,8 @@ record ChunkserverDisk(Installation installation, int number, Path directory) {
     }
 
     /**
-     * Writes {@code .chunkdb} with the chunks that exist on the disk now and the generated chunks that have no file. The
-     * chunkserver deletes the index after reading it, so this must precede every start.
+     * Writes {@code .chunkdb} with the chunks that exist on the disk now and the generated chunks that have no file.
+     * The chunkserver deletes the index after reading it, so this must precede every start.
      *
      * @param majorVersion of the chunkserver: MooseFS 3 reads format 2, MooseFS 4 format 4
      */

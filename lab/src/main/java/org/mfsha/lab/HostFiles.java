@@ -61,7 +61,9 @@ final class HostFiles {
         chown(host.var(""));
     }
 
-    /** Installs the generated files, if the lab has any: metadata on the first candidate, chunks on the chunkservers. */
+    /**
+     * Installs the generated files, if the lab has any: metadata on the first candidate, chunks on the chunkservers.
+     */
     void populate(Lab lab) throws IOException, InterruptedException {
         if (spec.files() == 0) {
             return;

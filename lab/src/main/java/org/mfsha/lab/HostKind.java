@@ -19,7 +19,10 @@ public enum HostKind {
     private final int addressBase;
     private final int maxHosts;
 
-    /** Replaces {@code addressBase} from the tenth host on: those hosts use the addresses from 10.77.0.110 to 10.77.0.251. */
+    /**
+     * Replaces {@code addressBase} from the tenth host on: those hosts use the addresses from 10.77.0.110 to
+     * 10.77.0.251.
+     */
     private final int secondAddressBase;
 
     HostKind(String prefix, int addressBase) {

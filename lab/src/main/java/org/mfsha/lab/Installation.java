@@ -7,10 +7,11 @@ import java.util.stream.LongStream;
 /**
  * Describes the generated contents of a lab: {@code files} files of one chunk each, with two copies of every chunk.
  *
- * <p>The chunkservers register all copies with the master, so registration takes as long as in production. Only the chunks of
- * the {@linkplain #samples() sample files} exist on disk. The other files support metadata operations, but reading or writing
- * them fails and eventually makes the chunkserver mark its disk as damaged. For the same reason, the chunk tester is disabled in such
- * a lab, and usually {@linkplain #replicates() replication}. Files that are created later are ordinary files.
+ * <p>The chunkservers register all copies with the master, so registration takes as long as in production. Only the
+ * chunks of the {@linkplain #samples() sample files} exist on disk. The other files support metadata operations, but
+ * reading or writing them fails and eventually makes the chunkserver mark its disk as damaged. For the same reason, the
+ * chunk tester is disabled in such a lab, and usually {@linkplain #replicates() replication}. Files that are created
+ * later are ordinary files.
  *
  * <p>Files are numbered from 1, and file {@code n} has the chunk with id {@code n}. Immutable.
  *
@@ -41,7 +42,9 @@ public record Installation(long files, int chunkservers) {
         return (file + "\n").getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Returns the distance between two sample files, at least 2. A file is a sample if its number is a multiple of it. */
+    /**
+     * Returns the distance between two sample files, at least 2. A file is a sample if its number is a multiple of it.
+     */
     public long sampleInterval() {
         return Math.clamp(files / MIN_SAMPLES, 2, FILES_PER_SAMPLE);
     }
@@ -55,14 +58,17 @@ public record Installation(long files, int chunkservers) {
     }
 
     /**
-     * Returns whether replication stays enabled: if every chunkserver has every generated chunk, none of them is ever copied.
-     * Without replication, MooseFS 4 refuses forever to write a chunk that lacks a copy (chunk_prepare_to_modify in chunks.c).
+     * Returns whether replication stays enabled: if every chunkserver has every generated chunk, none of them is ever
+     * copied. Without replication, MooseFS 4 refuses forever to write a chunk that lacks a copy
+     * (chunk_prepare_to_modify in chunks.c).
      */
     boolean replicates() {
         return chunkservers == COPIES;
     }
 
-    /** Tests whether a chunkserver, counted from 0, has a copy of a chunk. The two copies are on pseudo-random servers. */
+    /**
+     * Tests whether a chunkserver, counted from 0, has a copy of a chunk. The two copies are on pseudo-random servers.
+     */
     boolean hasCopy(int chunkserver, long chunk) {
         long hash = chunk * 0x9E3779B97F4A7C15L;
         int first = (int) (hash >>> 44) % chunkservers;

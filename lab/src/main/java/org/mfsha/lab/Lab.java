@@ -40,8 +40,8 @@ public final class Lab implements AutoCloseable {
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(20);
 
     /** Tests and the guard end an mfsmaster only with SIGKILL or SIGTERM. */
-    private static final Pattern INCIDENT = Pattern.compile(
-            "mfsmaster exited \\((?!signal 9\\)|signal 15\\)|code 0\\))|mfsmaster terminated:|ERROR the recovery proxy failed");
+    private static final Pattern INCIDENT = Pattern.compile("mfsmaster exited \\((?!signal 9\\)|signal 15\\)|code "
+            + "0\\))|mfsmaster terminated:|ERROR the recovery proxy failed");
 
     private final LabSpec spec;
     private final List<Host> hosts;
@@ -247,14 +247,16 @@ public final class Lab implements AutoCloseable {
         new LabStartup(this, daemons).startAll();
     }
 
-    /** Starts chunkservers, metaloggers and clients, in this order; in a lab with generated files, several at a time. */
+    /**
+     * Starts chunkservers, metaloggers and clients, in this order; in a lab with generated files, several at a time.
+     */
     public void startHostsWithoutAgents() throws IOException, InterruptedException {
         new LabStartup(this, daemons).startHostsWithoutAgents();
     }
 
     /**
-     * Allows mounts only from the clients' and candidates' own addresses and with this password, which the lab's mounts then use.
-     * Call it before anything runs.
+     * Allows mounts only from the clients' and candidates' own addresses and with this password, which the lab's mounts
+     * then use. Call it before anything runs.
      */
     public void restrictExports(String password) throws IOException {
         new HostFiles(spec).restrictExports(password);
@@ -271,8 +273,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Starts an additional mfsmount on a client. It has its own session and empty caches, in the kernel and in mfsmount, so it
-     * shows what the master and the chunkservers have stored. The caller must close it.
+     * Starts an additional mfsmount on a client. It has its own session and empty caches, in the kernel and in
+     * mfsmount, so it shows what the master and the chunkservers have stored. The caller must close it.
      */
     public TemporaryMount mountTemporarily(String client) throws IOException, InterruptedException {
         Host host = host(client);
@@ -314,7 +316,8 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Starts a chunkserver on a candidate or witness, and waits until it has connected. It does not restart with its host.
+     * Starts a chunkserver on a candidate or witness, and waits until it has connected. It does not restart with its
+     * host.
      *
      * @param reconnectionDelay its {@code MASTER_RECONNECTION_DELAY} in seconds
      */

@@ -18,8 +18,8 @@ final class LabNames {
     static String validate(String lab) throws LabException {
         if (!NAME.matcher(lab).matches()) {
             throw new LabException(
-                    "invalid lab name \"" + lab
-                            + "\": expected a lower-case letter followed by up to 23 lower-case letters, digits or underscores");
+                    "invalid lab name \"" + lab + "\": expected a lower-case letter followed by up to 23 "
+                            + "lower-case letters, digits or underscores");
         }
         return lab;
     }
@@ -52,7 +52,10 @@ final class LabNames {
                 .orElseGet(() -> root().resolve("build").resolve("lab"));
     }
 
-    /** Returns the cache for generated metadata: {@code MFSHA_METADATA_CACHE}, or {@code build/metadata} of the checkout. */
+    /**
+     * Returns the cache for generated metadata: {@code MFSHA_METADATA_CACHE}, or {@code build/metadata} of the
+     * checkout.
+     */
     static Path metadataCache() {
         return Optional.ofNullable(System.getenv("MFSHA_METADATA_CACHE"))
                 .map(cache -> Path.of(cache).toAbsolutePath().normalize())

@@ -98,7 +98,9 @@ public record LabSpec(
         return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, newPorts, files);
     }
 
-    /** Returns a copy with this many generated files, whose chunks the chunkservers register; see {@link Installation}. */
+    /**
+     * Returns a copy with this many generated files, whose chunks the chunkservers register; see {@link Installation}.
+     */
     public LabSpec withFiles(long count) {
         return new LabSpec(name, home, counts, bare, masterProgram, agentProgram, ports, count);
     }
@@ -185,7 +187,9 @@ public record LabSpec(
         }
     }
 
-    /** Returns whether users other than root can reach the lab's directory. They cannot if it is under {@code /root}. */
+    /**
+     * Returns whether users other than root can reach the lab's directory. They cannot if it is under {@code /root}.
+     */
     public boolean isWorldAccessible() throws IOException {
         for (Path path = home; path != null; path = path.getParent()) {
             if (!Files.getPosixFilePermissions(path, LinkOption.NOFOLLOW_LINKS)

@@ -15,8 +15,9 @@ import org.mfsha.lab.system.HostProcess;
 import org.mfsha.moosefs.files.MetadataFile;
 
 /**
- * Generates and caches the metadata of an {@link Installation}. It writes the changelog that creating the files would have
- * produced, and an unmodified {@code mfsmaster restore} converts it into a metadata file. Several processes may share a cache.
+ * Generates and caches the metadata of an {@link Installation}. It writes the changelog that creating the files would
+ * have produced, and an unmodified {@code mfsmaster restore} converts it into a metadata file. Several processes may
+ * share a cache.
  *
  * @param cache directory with one file for each MooseFS version and size
  */
@@ -43,9 +44,9 @@ record MetadataGenerator(Path cache) {
     }
 
     /**
-     * Writes these entries (restore.c, 3.0.117 and 4.59.2): {@code CREATE(parent,name,type,mode,umask,uid,gid,rdev):inode} with
-     * type 1 for a file and 2 for a directory, {@code WRITE(inode,index,opflag,canmodmtime):chunk} and
-     * {@code LENGTH(inode,length,canmodmtime)}.
+     * Writes these entries (restore.c, 3.0.117 and 4.59.2):
+     * {@code CREATE(parent,name,type,mode,umask,uid,gid,rdev):inode} with type 1 for a file and 2 for a directory,
+     * {@code WRITE(inode,index,opflag,canmodmtime):chunk} and {@code LENGTH(inode,length,canmodmtime)}.
      */
     private static void writeChangelog(Path changelog, long files) throws IOException {
         try (BufferedWriter out = Files.newBufferedWriter(changelog, StandardCharsets.US_ASCII)) {

@@ -13,8 +13,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
  */
 public record MooseFs(Path root) {
     /**
-     * Returns the version that {@code scripts/moosefs VERSION COMMAND} selected for this process, or else the system-wide
-     * installation.
+     * Returns the version that {@code scripts/moosefs VERSION COMMAND} selected for this process, or else the
+     * system-wide installation.
      */
     public static MooseFs selected() {
         return new MooseFs(Path.of(System.getenv().getOrDefault("MFSHA_MOOSEFS", "/")));
@@ -23,7 +23,8 @@ public record MooseFs(Path root) {
     /**
      * Returns the given version, and downloads it on first use.
      *
-     * @param requested a version as accepted by {@code scripts/moosefs}, such as {@code 3}, {@code 4.57} or {@code stable}
+     * @param requested a version as accepted by {@code scripts/moosefs}, such as {@code 3}, {@code 4.57} or
+     *     {@code stable}
      * @throws IOException if the version is not available
      */
     public static MooseFs version(String requested) throws IOException, InterruptedException {

@@ -13,8 +13,9 @@ import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Observes a newly started master until the chunkservers have registered their chunks. It queries the master itself at the
- * virtual IP, so it works with and without agents. After a fault, call it only once the new master serves. Not thread-safe.
+ * Observes a newly started master until the chunkservers have registered their chunks. It queries the master itself at
+ * the virtual IP, so it works with and without agents. After a fault, call it only once the new master serves. Not
+ * thread-safe.
  */
 public final class RecoveryWait {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
@@ -22,7 +23,10 @@ public final class RecoveryWait {
     /** Limits the load that polling puts on a master under measurement. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
-    /** Chunkservers reconnect within a second or two; after this time without progress, the remaining copies do not exist. */
+    /**
+     * Chunkservers reconnect within a second or two; after this time without progress, the remaining copies do not
+     * exist.
+     */
     private static final Duration NO_PROGRESS = Duration.ofSeconds(3);
 
     private final Lab lab;
@@ -45,8 +49,8 @@ public final class RecoveryWait {
     }
 
     /**
-     * Waits until every chunk has all its copies, or until all chunkservers are connected and none has more to register. The lab
-     * must have a chunkserver.
+     * Waits until every chunk has all its copies, or until all chunkservers are connected and none has more to
+     * register. The lab must have a chunkserver.
      *
      * @return the observed progress, oldest first; the last element marks the end of registration
      */
@@ -56,9 +60,9 @@ public final class RecoveryWait {
     }
 
     /**
-     * Waits like {@link #awaitRegistration}, and then until the master considers registration finished, a few seconds later.
-     * Without this wait, a chunk written just after the chunkservers' first start sometimes got only one copy (observed with
-     * 3.0.117 and 4.57.5).
+     * Waits like {@link #awaitRegistration}, and then until the master considers registration finished, a few seconds
+     * later. Without this wait, a chunk written just after the chunkservers' first start sometimes got only one copy
+     * (observed with 3.0.117 and 4.57.5).
      */
     public static void awaitSteadyState(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {

@@ -14,12 +14,13 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Commands.Result;
 
 /**
- * Runs {@code scripts/moosefs} with the real apt against a local mirror in which the index of Debian testing has expired.
+ * Runs {@code scripts/moosefs} with the real apt against a local mirror in which the index of Debian testing has
+ * expired.
  */
 class MooseFsScriptIT {
     /**
-     * A script that creates the mirror. Its arguments are the test directory and the path of {@code scripts/moosefs}. It
-     * uses fictitious versions, so none of them can be installed on this machine already.
+     * A script that creates the mirror. Its arguments are the test directory and the path of {@code scripts/moosefs}.
+     * It uses fictitious versions, so none of them can be installed on this machine already.
      */
     private static final String CREATE_MIRROR = """
             set -eu
@@ -42,7 +43,8 @@ class MooseFsScriptIT {
             suite testing 9.3.0 'Sun, 02 Jan 2000'
             suite stable 9.2.0 'Fri, 01 Jan 2100'
             suite bookworm 9.1.0 'Fri, 01 Jan 2100'
-            mkdir -p host/etc/apt/apt.conf.d host/etc/apt/preferences.d host/var/lib/apt/lists/partial host/var/cache/apt
+            mkdir -p host/etc/apt/apt.conf.d host/etc/apt/preferences.d host/var/lib/apt/lists/partial \
+            host/var/cache/apt
             echo "deb copy:$1/mirror stable main" >host/etc/apt/sources.list
             printf '%s;\\n' "Dir \\"$1/host\\"" 'Acquire::AllowInsecureRepositories "true"' \\
                 'APT::Get::AllowUnauthenticated "true"' 'APT::Sandbox::User "root"' >apt.conf

@@ -55,8 +55,8 @@ public final class CreationWatch implements AutoCloseable {
     }
 
     /**
-     * Returns a file with the name that exists, or has been created since the last call. If the kernel has dropped events, returns
-     * the name without a directory. Does not block.
+     * Returns a file with the name that exists, or has been created since the last call. If the kernel has dropped
+     * events, returns the name without a directory. Does not block.
      */
     public Optional<Path> poll() throws LinuxException {
         // A file is visible slightly before its event is queued, but cannot be removed until then.

@@ -13,9 +13,14 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "apply",
         description = {
-            "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and mfsmaster.cfg, and the cluster-wide keys of its mfsha.cfg, to the whole cluster.",
+            "Apply this host's mfsexports.cfg, mfstopology.cfg, mfsipmap.cfg and "
+                    + "mfsmaster.cfg, and the cluster-wide keys of its mfsha.cfg, to the whole cluster.",
             "",
-            "Every reachable node first validates the files, and the command shows what changes on each. If any node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, ports and process settings keep their local values on each host. On the other nodes, the previous files are saved as FILE.old. A node that is down fetches the configuration when it comes back, and cannot take over until it has done so.",
+            "Every reachable node first validates the files, and the command shows what changes on each. "
+                    + "If any node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, "
+                    + "ports and process settings keep their local values on each host. On the other nodes, the "
+                    + "previous files are saved as FILE.old. A node that is down fetches the configuration when it "
+                    + "comes back, and cannot take over until it has done so.",
             ""
         })
 final class ApplyCommand implements Callable<Integer> {

@@ -25,8 +25,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "doctor",
-        description =
-                "Check that this host meets the requirements of mfsha and, if the agent is running, check the cluster too. Prints each problem with its impact and a remedy. Nothing is modified. The exit status is 10 if there are critical problems, 9 if there are only warnings, and 0 otherwise.")
+        description = "Check that this host meets the requirements of mfsha and, if the agent is running, check "
+                + "the cluster too. Prints each problem with its impact and a remedy. Nothing is modified. "
+                + "The exit status is 10 if there are critical problems, 9 if there are only warnings, and 0 "
+                + "otherwise.")
 final class DoctorCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

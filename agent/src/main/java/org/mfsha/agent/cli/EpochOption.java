@@ -12,8 +12,8 @@ final class EpochOption {
     @Option(
             names = "--epoch",
             paramLabel = "EPOCH",
-            description =
-                    "use the history that ends with this epoch, including all entries written by its leader, even those lost in a takeover (default: the latest epoch)")
+            description = "use the history that ends with this epoch, including all entries written by its "
+                    + "leader, even those lost in a takeover (default: the latest epoch)")
     private Optional<Long> epoch = Optional.empty();
 
     /** Returns the selected history. */

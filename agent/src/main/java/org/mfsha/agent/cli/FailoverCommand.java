@@ -13,8 +13,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "failover",
-        description =
-                "Force this node to become the leader, ACCEPTING DATA LOSS. Use this when the cluster has no leader because the nodes that have the most recent changes will not come back. The command first shows what would be lost. A quorum is still required. Changes that a reachable node can send are preserved.")
+        description = "Force this node to become the leader, ACCEPTING DATA LOSS. Use this when the cluster has "
+                + "no leader because the nodes that have the most recent changes will not come back. The "
+                + "command first shows what would be lost. A quorum is still required. Changes that a "
+                + "reachable node can send are preserved.")
 final class FailoverCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(70);
 

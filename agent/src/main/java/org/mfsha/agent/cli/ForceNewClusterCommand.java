@@ -13,8 +13,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "force-new-cluster",
-        description =
-                "Make this node the only member of a new cluster and its leader, ACCEPTING DATA LOSS. Use this on a remote standby or a surviving candidate when the quorum is permanently lost. The command first shows what would be lost. All other nodes are excluded permanently, and stop serving as soon as they can reach this node. Make sure that they are not serving now.")
+        description = "Make this node the only member of a new cluster and its leader, ACCEPTING DATA LOSS. Use "
+                + "this on a remote standby or a surviving candidate when the quorum is permanently lost. "
+                + "The command first shows what would be lost. All other nodes are excluded permanently, and "
+                + "stop serving as soon as they can reach this node. Make sure that they are not serving now.")
 final class ForceNewClusterCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
 

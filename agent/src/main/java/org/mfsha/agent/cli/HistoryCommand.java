@@ -20,9 +20,15 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "history",
         description = {
-            "Show the takeovers known to this node, with their phases, recovery and lost changes, followed by the most recent verifications of this node's replica.",
+            "Show the takeovers known to this node, with their phases, recovery and lost "
+                            + "changes, followed by the most recent verifications of this node's replica.",
                     "",
-            "Takeover reasons: first-start (the cluster started for the first time); adoption (mfsha replaced an unmanaged mfsmaster); lease-lost (the leader became unreachable); master-lost (the leader's mfsmaster exited or stopped responding); cold-start (the new leader's host had lost power or crashed); switchover (a planned change of leader); forced (an operator ran `mfsha failover`); rollback (an operator ran `mfsha rollback`).",
+            "Takeover reasons: first-start (the cluster started for the first time); adoption "
+                            + "(mfsha replaced an unmanaged mfsmaster); lease-lost (the leader became unreachable); "
+                            + "master-lost (the leader's mfsmaster exited or stopped responding); cold-start (the "
+                            + "new leader's host had lost power or crashed); switchover (a planned change of "
+                            + "leader); forced (an operator ran `mfsha failover`); rollback (an operator ran `mfsha "
+                            + "rollback`).",
                     ""
         })
 final class HistoryCommand implements Callable<Integer> {
@@ -39,8 +45,8 @@ final class HistoryCommand implements Callable<Integer> {
     @Option(
             names = "--lost",
             paramLabel = "EPOCH",
-            description =
-                    "list every change that was lost in the takeover that started this epoch; run this on the node that had the changes")
+            description = "list every change that was lost in the takeover that started "
+                    + "this epoch; run this on the node that had the changes")
     private Optional<Long> lostEpoch = Optional.empty();
 
     @Spec

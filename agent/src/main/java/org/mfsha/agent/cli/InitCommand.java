@@ -30,8 +30,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "init",
-        description =
-                "Set up this host as the first node of a new cluster. If an mfsmaster is already running, run this command on its host. Writes the configuration file and the cluster key, and prints the next steps. It does not start any service or overwrite existing settings. Prompts for values that are not given as options.")
+        description = "Set up this host as the first node of a new cluster. If an mfsmaster is already running, "
+                + "run this command on its host. Writes the configuration file and the cluster key, and "
+                + "prints the next steps. It does not start any service or overwrite existing settings. "
+                + "Prompts for values that are not given as options.")
 final class InitCommand implements Callable<Integer> {
     @Mixin
     private SetupOptions setupOptions;
@@ -47,8 +49,8 @@ final class InitCommand implements Callable<Integer> {
     @Option(
             names = "--virtual-ip",
             paramLabel = "ADDRESS[/PREFIX]",
-            description =
-                    "virtual IP at which clients reach the master (default: the address that the name mfsmaster resolves to)")
+            description = "virtual IP at which clients reach the master (default: the "
+                    + "address that the name mfsmaster resolves to)")
     private Optional<String> virtualIp = Optional.empty();
 
     @Option(
@@ -67,8 +69,9 @@ final class InitCommand implements Callable<Integer> {
 
     @Option(
             names = "--import",
-            description =
-                    "only declare that MASTER_DATA_PATH on this host has the current metadata, so that the agent imports it once; for a configuration that was written by hand, or to import outdated metadata deliberately")
+            description = "only declare that MASTER_DATA_PATH on this host has the current metadata, so that the "
+                    + "agent imports it once; for a configuration that was written by hand, or to import "
+                    + "outdated metadata deliberately")
     private boolean importOnly;
 
     @Spec
@@ -125,8 +128,8 @@ final class InitCommand implements Callable<Integer> {
                 ? prompt.readList("Other candidates, hosts that can run mfsmaster (NAME or NAME@ADDRESS)")
                 : given.candidates();
         List<String> witnesses = given.witnesses().isEmpty()
-                ? prompt.readList(
-                        "Witness, a host that only votes, such as a chunkserver (needed with fewer than three candidates)")
+                ? prompt.readList("Witness, a host that only votes, such as a chunkserver "
+                        + "(needed with fewer than three candidates)")
                 : given.witnesses();
         return new InitOptions(given.name(), candidates, witnesses, virtualIp, given.extraSettings());
     }

@@ -21,8 +21,9 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "invite",
-        description =
-                "Print a join token, which `mfsha join` uses to set up another host as a node, for example: `mfsha invite | ssh root@NODE mfsha join`. The token contains the cluster key and must be kept secret.")
+        description = "Print a join token, which `mfsha join` uses to set up another host as a node, for "
+                + "example: `mfsha invite | ssh root@NODE mfsha join`. The token contains the cluster key "
+                + "and must be kept secret.")
 final class InviteCommand implements Callable<Integer> {
     private static final Path STDOUT = Path.of("/proc/self/fd/1");
 

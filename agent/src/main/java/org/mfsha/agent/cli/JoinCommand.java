@@ -31,8 +31,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "join",
-        description =
-                "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | mfsha join`. A candidate also receives the MooseFS configuration files that it lacks. It does not start any service or overwrite existing settings.")
+        description = "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha "
+                + "invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | "
+                + "mfsha join`. A candidate also receives the MooseFS configuration files that it lacks. It "
+                + "does not start any service or overwrite existing settings.")
 final class JoinCommand implements Callable<Integer> {
     @Mixin
     private SetupOptions setupOptions;

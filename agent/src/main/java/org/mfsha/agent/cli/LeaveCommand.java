@@ -23,8 +23,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "leave",
-        description =
-                "Stop using mfsha on this host: stop and disable the agent, remove its firewall rules, and archive its data and configuration. To return to plain MooseFS, run the command with --master on the leader, and then without it on all other nodes. If it is interrupted, run it again.")
+        description = "Stop using mfsha on this host: stop and disable the agent, remove its firewall rules, and "
+                + "archive its data and configuration. To return to plain MooseFS, run the command with "
+                + "--master on the leader, and then without it on all other nodes. If it is interrupted, run "
+                + "it again.")
 @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
 final class LeaveCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
@@ -40,8 +42,8 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description =
-                    "with --master: do not check that this host has the newest metadata, and do not keep the other nodes from taking over; stop all agents first")
+            description = "with --master: do not check that this host has the newest metadata, and do "
+                    + "not keep the other nodes from taking over; stop all agents first")
     private boolean force;
 
     @Option(

@@ -14,8 +14,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "maintenance",
-        description =
-                "Turn maintenance mode on or off for a node. A node in maintenance mode never becomes the leader, even if no other candidate is available, but it still replicates from the leader and votes. If the node is the leader, a switchover is performed first. The mode persists across restarts.")
+        description = "Turn maintenance mode on or off for a node. A node in maintenance mode never becomes the "
+                + "leader, even if no other candidate is available, but it still replicates from the leader "
+                + "and votes. If the node is the leader, a switchover is performed first. The mode persists "
+                + "across restarts.")
 final class MaintenanceCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> STATES = List.of("on", "off");

@@ -82,8 +82,10 @@ final class MemberCommand {
 
     @Command(
             name = "add",
-            description =
-                    "Add a node to the cluster. Its agent must already be running; set up the host with `mfsha invite --for NAME=ADDRESS | ssh root@HOST mfsha join`. Clients are not affected. mfsha.cfg is updated on every node. If the command fails, it is safe to run it again. The same command adds or removes additional addresses of an existing node.")
+            description = "Add a node to the cluster. Its agent must already be running; set up the host with "
+                    + "`mfsha invite --for NAME=ADDRESS | ssh root@HOST mfsha join`. Clients are not "
+                    + "affected. mfsha.cfg is updated on every node. If the command fails, it is safe to run "
+                    + "it again. The same command adds or removes additional addresses of an existing node.")
     static final class Add implements Callable<Integer> {
         @Mixin
         private AgentOptions agent;
@@ -93,8 +95,8 @@ final class MemberCommand {
 
         @Parameters(
                 paramLabel = "NAME=ADDRESS",
-                description =
-                        "name and address of the new node (NAME@ADDRESS is also accepted); separate multiple addresses with +")
+                description = "name and address of the new node (NAME@ADDRESS is also "
+                        + "accepted); separate multiple addresses with +")
         private String node;
 
         @Option(
@@ -122,8 +124,9 @@ final class MemberCommand {
 
     @Command(
             name = "remove",
-            description =
-                    "Remove a node from the cluster. The node may be running or permanently lost. To remove the leader, run `mfsha switchover` first. Clients are not affected. If the command fails, it is safe to run it again.")
+            description = "Remove a node from the cluster. The node may be running or permanently lost. To "
+                    + "remove the leader, run `mfsha switchover` first. Clients are not affected. If the "
+                    + "command fails, it is safe to run it again.")
     static final class Remove implements Callable<Integer> {
         @Mixin
         private AgentOptions agent;
@@ -147,8 +150,8 @@ final class MemberCommand {
 
     @Command(
             name = "prefer",
-            description =
-                    "Give a candidate the highest priority, by moving it to the front of CANDIDATES on every node. The leader changes only if FAILBACK_SECONDS is set. Clients are not affected.")
+            description = "Give a candidate the highest priority, by moving it to the front of CANDIDATES on "
+                    + "every node. The leader changes only if FAILBACK_SECONDS is set. Clients are not " + "affected.")
     static final class Prefer implements Callable<Integer> {
         @Mixin
         private AgentOptions agent;

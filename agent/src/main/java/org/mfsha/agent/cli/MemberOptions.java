@@ -33,8 +33,8 @@ final class MemberOptions {
         if (nodes.size() != 1) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid node '" + text
-                            + "': expected NAME=ADDRESS, for example m3=10.77.0.13 or m3=10.77.0.13+fd00::13 (a candidate needs an IPv4 address)");
+                    "invalid node '" + text + "': expected NAME=ADDRESS, for example m3=10.77.0.13 or "
+                            + "m3=10.77.0.13+fd00::13 (a candidate needs an IPv4 address)");
         }
         return nodes.getFirst();
     }

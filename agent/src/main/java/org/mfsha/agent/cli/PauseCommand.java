@@ -7,8 +7,12 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "pause",
-        description =
-                "Pause automatic failover for a limited time. The leader continues to serve even if the other nodes or the network between them fail. No takeover happens during the pause, even if the leader's mfsmaster or host fails. Do not restart the leader's agent during a pause, because that also stops its mfsmaster. The pause expires automatically. If the leader is still partitioned from the other nodes then, its changes since the partition are lost, and its clients must be remounted.")
+        description = "Pause automatic failover for a limited time. The leader continues to serve even if the "
+                + "other nodes or the network between them fail. No takeover happens during the pause, even "
+                + "if the leader's mfsmaster or host fails. Do not restart the leader's agent during a "
+                + "pause, because that also stops its mfsmaster. The pause expires automatically. If the "
+                + "leader is still partitioned from the other nodes then, its changes since the partition "
+                + "are lost, and its clients must be remounted.")
 final class PauseCommand extends SimpleCommand<Api.Pause> {
     @Option(
             names = "--for",

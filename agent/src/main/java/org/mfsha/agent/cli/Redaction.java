@@ -17,7 +17,8 @@ final class Redaction {
     private static final String OTHER_SENDER = "(?!(?:mfsha|systemd)\\[)[^\\s\\[]+\\[[0-9]+]: ";
 
     /** The rest of a line after the start of a message that quotes a lost change, a difference or a hook's output, and
-     * every message that mfsmaster sends to syslog, which may quote file names and export options in any form. SYSLOG_IDENT can give mfsmaster any name. */
+     * every message that mfsmaster sends to syslog, which may quote file names and export options in any form.
+     * SYSLOG_IDENT can give mfsmaster any name. */
     private static final Pattern QUOTED_DATA =
             Pattern.compile("(lost changelog entry: |replica differs from the leader: |INFO hook \\S+: "
                     + "|hook \\S+ \\S+ failed: |rejected by hook \\S+: |\\bmfs(?!ha)[a-z]+: "
@@ -35,9 +36,10 @@ final class Redaction {
             List.of("/etc/mfs", "/etc/systemd/", "/usr/", "/var/lib/mfs", "/run/mfsha", "/proc/", "/sys/");
 
     /** The options of an export that are not secret (exports.c, exports_parseoptions; 3.0.117 and 4.59.2). */
-    private static final Pattern PUBLIC_OPTION = Pattern.compile(
-            "r[ow]|read(only|write)|alldirs|dynamicip|ignoregid|admin"
-                    + "|(map(root|all)|minversion|m(in|ax)(goal|trashtime|trashretention)|umask|disable|sclassgroups)=\\S*");
+    private static final Pattern PUBLIC_OPTION =
+            Pattern.compile("r[ow]|read(only|write)|alldirs|dynamicip|ignoregid|admin"
+                    + "|(map(root|all)|minversion|m(in|ax)(goal|trashtime"
+                    + "|trashretention)|umask|disable|sclassgroups)=\\S*");
 
     private final List<String> knownPaths;
 
@@ -70,7 +72,10 @@ final class Redaction {
                         .collect(Collectors.joining(",", start + " ", ""));
     }
 
-    /** Replaces the lines of a journal in the format {@code short-iso} that would be masked completely with their number. */
+    /**
+     * Replaces the lines of a journal in the format {@code short-iso} that would be masked completely with their
+     * number.
+     */
     static String withoutMasterMessages(String journal) {
         List<String> kept =
                 journal.lines().filter(OTHER_PROGRAM.asPredicate().negate()).toList();

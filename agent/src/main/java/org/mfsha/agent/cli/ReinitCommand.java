@@ -10,8 +10,8 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "reinit",
-        description =
-                "Rebuild this standby from the leader's metadata. Its current replica is moved to the archive. Requires a serving leader.")
+        description = "Rebuild this standby from the leader's metadata. Its current "
+                + "replica is moved to the archive. Requires a serving leader.")
 final class ReinitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 

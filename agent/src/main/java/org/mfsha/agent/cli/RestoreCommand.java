@@ -18,11 +18,16 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         description = {
-            "Restore the metadata as of an earlier time or version into an empty directory. The running cluster is not modified. Does not require a running agent.",
+            "Restore the metadata as of an earlier time or version into an empty directory. "
+                            + "The running cluster is not modified. Does not require a running agent.",
                     "",
-            "The version is the number after the colon in the Position column of `mfsha status`. A time includes all changelog entries of that second, and can be written as 2026-11-25 14:03:05 (local time), 2026-11-25T14:03:05Z or 2026-11-25T14:03:05+01:00.",
+            "The version is the number after the colon in the Position column of `mfsha status`. A "
+                            + "time includes all changelog entries of that second, and can be written as 2026-11-25 "
+                            + "14:03:05 (local time), 2026-11-25T14:03:05Z or 2026-11-25T14:03:05+01:00.",
                     "",
-            "The result reserves the inode numbers that the archive knows, and a million more. If more files were created, or if the version is older than INODE_REUSE_DELAY (one day), unmount all clients before you use it: they could overwrite other files.",
+            "The result reserves the inode numbers that the archive knows, and a million more. If "
+                            + "more files were created, or if the version is older than INODE_REUSE_DELAY (one day), "
+                            + "unmount all clients before you use it: they could overwrite other files.",
                     ""
         })
 final class RestoreCommand implements Callable<Integer> {
@@ -70,6 +75,7 @@ final class RestoreCommand implements Callable<Integer> {
         progressBar.println("""
 
                 Restored and verified %s, version %s.
-                The restored metadata is not in use. To return the cluster to this state, use `mfsha rollback`.""".formatted(restored.path(), restored.version()));
+                The restored metadata is not in use. To return the cluster to this state, use `mfsha \
+                rollback`.""".formatted(restored.path(), restored.version()));
     }
 }

@@ -68,13 +68,14 @@ final class RestoreOptions {
                     "At " + Timestamps.format(seconds) + " (" + zone + ") the metadata version was " + version + ".");
             Timeline.RestorableRange newest = timeline.restorableRanges().getLast();
             if (version == newest.last() && seconds > newest.to()) {
-                output.accept(
-                        "Note: no changelog entries after " + Timestamps.format(newest.to())
-                                + " are available here. If later entries exist, they are on the other candidates or in a newer copy of their archives.");
+                output.accept("Note: no changelog entries after " + Timestamps.format(newest.to())
+                        + " are available here. If later entries exist, they are on the "
+                        + "other candidates or in a newer copy of their archives.");
             }
             if (timeline.isOutOfOrder(version, seconds)) {
-                output.accept(
-                        "Note: some later entries have earlier timestamps, because of a takeover or a clock offset between nodes. They are not restored. Use --version to select an exact version.");
+                output.accept("Note: some later entries have earlier timestamps, because of a takeover or a "
+                        + "clock offset between nodes. They are not restored. Use --version to select an "
+                        + "exact version.");
             }
             return version;
         };

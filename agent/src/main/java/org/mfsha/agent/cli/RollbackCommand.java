@@ -12,8 +12,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "rollback",
-        description =
-                "Return the whole file system to an earlier time or version, UNDOING ALL LATER CHANGES. Run it on the leader. Clients wait while the metadata is restored and loaded. The undone changes stay in the archive. If the command is interrupted, the agent continues; run it again to see the progress.")
+        description = "Return the whole file system to an earlier time or version, UNDOING ALL LATER CHANGES. "
+                + "Run it on the leader. Clients wait while the metadata is restored and loaded. The undone "
+                + "changes stay in the archive. If the command is interrupted, the agent continues; run it "
+                + "again to see the progress.")
 final class RollbackCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -19,8 +19,8 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "rotate-key",
-        description =
-                "Replace the cluster key without interrupting the service. Create a key with `mfsha keygen`, run `start` on every node, and then `finish` on every node.",
+        description = "Replace the cluster key without interrupting the service. Create a key with `mfsha "
+                + "keygen`, run `start` on every node, and then `finish` on every node.",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {RotateKeyCommand.Start.class, RotateKeyCommand.Finish.class})
 final class RotateKeyCommand {
@@ -28,8 +28,9 @@ final class RotateKeyCommand {
 
     @Command(
             name = "start",
-            description =
-                    "Read a new key from standard input, add it to this node's key file, and reload the agent. The node then accepts both keys, and uses the new one for every node that has it. It is safe to run the command again.")
+            description = "Read a new key from standard input, add it to this node's key file, and reload the "
+                    + "agent. The node then accepts both keys, and uses the new one for every node that has "
+                    + "it. It is safe to run the command again.")
     static final class Start implements Callable<Integer> {
         @Mixin
         private AgentOptions agent;
@@ -56,8 +57,8 @@ final class RotateKeyCommand {
 
     @Command(
             name = "finish",
-            description =
-                    "Delete the old key on this node. The command is refused until every node has reported the new key. The old key grants access until this has been done on every node.")
+            description = "Delete the old key on this node. The command is refused until every node has reported "
+                    + "the new key. The old key grants access until this has been done on every node.")
     static final class Finish extends SimpleCommand<Api.Empty> {
         Finish() {
             super(Api.FINISH_KEY_ROTATION, TIMEOUT);

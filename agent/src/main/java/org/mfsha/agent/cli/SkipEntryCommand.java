@@ -8,9 +8,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "skip-entry",
         description = {
-            "Make this node's standby skip a changelog entry that mfsmaster cannot replay. THE OPERATION RECORDED IN THAT ENTRY IS LOST on this node.",
+            "Make this node's standby skip a changelog entry that mfsmaster cannot "
+                            + "replay. THE OPERATION RECORDED IN THAT ENTRY IS LOST on this node.",
                     "",
-            "Use this command only if the cluster has no leader. If there is a leader, the standby recovers automatically from the leader's next metadata checkpoint, which mfsha requests immediately (MooseFS 3 writes checkpoints only on the hour). `mfsha status` shows the version of the entry, and the mfsmaster log in DATA_PATH/run contains its text. Later entries that depend on it may have to be skipped too.",
+            "Use this command only if the cluster has no leader. If there is a leader, the standby "
+                            + "recovers automatically from the leader's next metadata checkpoint, which mfsha "
+                            + "requests immediately (MooseFS 3 writes checkpoints only on the hour). `mfsha status` "
+                            + "shows the version of the entry, and the mfsmaster log in DATA_PATH/run contains its "
+                            + "text. Later entries that depend on it may have to be skipped too.",
                     ""
         })
 final class SkipEntryCommand extends SimpleCommand<Api.SkipEntry> {

@@ -22,11 +22,19 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "status",
         description = {
-            "Show the leader, the state of every node and any problems that need attention, as seen from this node. The exit status is 5 if the cluster has no leader.",
+            "Show the leader, the state of every node and any problems that need attention, as "
+                            + "seen from this node. The exit status is 5 if the cluster has no leader.",
                     "",
-            "Columns: Ready shows whether the node is a hot standby that can take over immediately. Position is the node's log position, as epoch:version. Lag is the number of changelog entries by which the node is behind the leader. Last seen is the time since the last message from the node. Clock offset is how far the node's clock is ahead of the local clock.",
+            "Columns: Ready shows whether the node is a hot standby that can take over "
+                            + "immediately. Position is the node's log position, as epoch:version. Lag is the number "
+                            + "of changelog entries by which the node is behind the leader. Last seen is the time "
+                            + "since the last message from the node. Clock offset is how far the node's clock is "
+                            + "ahead of the local clock.",
                     "",
-            "Roles: leader; standby; rebuilding (has not loaded the metadata yet); preparing (about to start or stop serving); suspended (a leader that has lost its quorum and is not serving); down (a leader whose mfsmaster exited during a pause); maintenance; witness; unreachable.",
+            "Roles: leader; standby; rebuilding (has not loaded the metadata yet); preparing "
+                            + "(about to start or stop serving); suspended (a leader that has lost its quorum and is "
+                            + "not serving); down (a leader whose mfsmaster exited during a pause); maintenance; "
+                            + "witness; unreachable.",
                     ""
         })
 final class StatusCommand implements Callable<Integer> {
@@ -68,7 +76,8 @@ final class StatusCommand implements Callable<Integer> {
         if (json || terminal.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--watch requires a terminal and cannot be combined with --json; in scripts, poll with --json instead");
+                    "--watch requires a terminal and cannot be combined with "
+                            + "--json; in scripts, poll with --json instead");
         }
         var view = new LiveView(out, Terminal::ofOutput);
         var watched = new WatchedStatus(

@@ -20,8 +20,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "step-down",
-        description =
-                "Prepare this node for a restart of its agent or host. If the node is the leader, a switchover is performed. Only one node may restart at a time, so the command may wait up to ten minutes for other nodes. It fails if the cluster currently depends on this node, or if the agent would not start again with the current configuration.")
+        description = "Prepare this node for a restart of its agent or host. If the node is the leader, a "
+                + "switchover is performed. Only one node may restart at a time, so the command may wait up "
+                + "to ten minutes for other nodes. It fails if the cluster currently depends on this node, "
+                + "or if the agent would not start again with the current configuration.")
 final class StepDownCommand implements Callable<Integer> {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);

@@ -31,8 +31,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "support-bundle",
-        description =
-                "Write this node's status, takeover history, doctor findings, configuration and log to one text file for a bug report. Keys, passwords and the names of files in MooseFS are left out; node names and IP addresses are not. It also works while the agent is down. Read the file before you send it.")
+        description = "Write this node's status, takeover history, doctor findings, configuration and log to one "
+                + "text file for a bug report. Keys, passwords and the names of files in MooseFS are left "
+                + "out; node names and IP addresses are not. It also works while the agent is down. Read the "
+                + "file before you send it.")
 final class SupportBundleCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_LINES = 5_000;
@@ -109,7 +111,9 @@ final class SupportBundleCommand implements Callable<Integer> {
                 .collect(Collectors.joining());
     }
 
-    /** Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask. */
+    /**
+     * Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask.
+     */
     private String doctor() {
         return DoctorReport.of(DoctorCommand.checks(agent.configFile())).findings().stream()
                 .map((Finding finding) ->

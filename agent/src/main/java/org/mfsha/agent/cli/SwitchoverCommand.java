@@ -24,14 +24,14 @@ final class SwitchoverCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "TARGET",
-            description =
-                    "node that becomes the leader (default: the hot standby with the highest log position; on a tie, the one listed first)")
+            description = "node that becomes the leader (default: the hot standby with the "
+                    + "highest log position; on a tie, the one listed first)")
     private Optional<String> target = Optional.empty();
 
     @Option(
             names = {"-n", "--dry-run"},
-            description =
-                    "only check whether the switchover would be accepted now, and show the new leader and the impact on clients")
+            description = "only check whether the switchover would be accepted now, and "
+                    + "show the new leader and the impact on clients")
     private boolean dryRun;
 
     @Option(names = "--force", description = "switch over even if the target node is degraded")
@@ -46,8 +46,10 @@ final class SwitchoverCommand implements Callable<Integer> {
         agent.executeWithProgress(out, Api.SWITCHOVER, new Api.Switchover(target, force, dryRun), TIMEOUT);
         if (dryRun) {
             out.println("""
-                    Clients would be blocked for about a second, and no acknowledged metadata change would be lost. With MooseFS 3,
-                    access to existing data would be delayed until the chunkservers have registered it. Dry run: nothing was changed.""");
+                    Clients would be blocked for about a second, and no acknowledged metadata change would be lost. \
+                    With MooseFS 3,
+                    access to existing data would be delayed until the chunkservers have registered it. Dry run: \
+                    nothing was changed.""");
         }
         out.flush();
         return ExitStatus.OK;

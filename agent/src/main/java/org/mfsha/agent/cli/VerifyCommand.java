@@ -18,8 +18,9 @@ import picocli.CommandLine.Spec;
 
 @Command(
         name = "verify",
-        description =
-                "Verify a standby's replica against the leader's latest metadata checkpoint. A copy of the replica is replayed to the version of the checkpoint and compared with it. The exit status is 6 if they differ, and 7 if no comparison is possible at this time.")
+        description = "Verify a standby's replica against the leader's latest metadata checkpoint. A copy of the "
+                + "replica is replayed to the version of the checkpoint and compared with it. The exit "
+                + "status is 6 if they differ, and 7 if no comparison is possible at this time.")
 final class VerifyCommand implements Callable<Integer> {
     /** Timeout of a single request. The agent replies after a few seconds even if the verification is still running. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -18,12 +18,11 @@ public final class ClockRules {
     /** Returns a degradation if the node's clock should be corrected. */
     public static Optional<Degradation> degradation(String node, ClockOffsets clocks) {
         return clocks.isWrong(TOLERANCE.toMillis())
-                ? Optional.of(
-                        new Degradation(
-                                node,
-                                ProblemId.CLOCK_OFFSET,
-                                describe(clocks, TOLERANCE)
-                                        + ", and MooseFS's locks and trash expire by the master's clock. Synchronize all nodes with NTP"))
+                ? Optional.of(new Degradation(
+                        node,
+                        ProblemId.CLOCK_OFFSET,
+                        describe(clocks, TOLERANCE) + ", and MooseFS's locks and trash expire by the "
+                                + "master's clock. Synchronize all nodes with NTP"))
                 : Optional.empty();
     }
 

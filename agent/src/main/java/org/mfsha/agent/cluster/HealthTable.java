@@ -15,8 +15,8 @@ import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
 /**
- * Holds the latest health report of each node, including this one, and the latest version of the MooseFS configuration that any
- * message has mentioned. Thread-safe.
+ * Holds the latest health report of each node, including this one, and the latest version of the MooseFS configuration
+ * that any message has mentioned. Thread-safe.
  */
 public final class HealthTable {
     private record Received(HealthReport report, long atNanos) {}
@@ -147,8 +147,8 @@ public final class HealthTable {
         long known = knownConfigVersion.get();
         return known <= installedConfigVersion || SharedConfig.isEquivalent(known, installedDigest, mode)
                 ? Optional.empty()
-                : Optional.of(
-                        "the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
-                                + " from another candidate; if no such candidate will return, update the node's files and run `mfsha apply` or `mfsha force-new-cluster` on it");
+                : Optional.of("the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
+                        + " from another candidate; if no such candidate will return, update the "
+                        + "node's files and run `mfsha apply` or `mfsha force-new-cluster` on it");
     }
 }

@@ -35,7 +35,8 @@ public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
     private static final Problem REMOVED = new Problem(
             ProblemId.NODE_REMOVED,
-            "this node was removed from the cluster, or its addition did not finish: stop its agent (`systemctl disable --now mfsha`), or add it again"
+            "this node was removed from the cluster, or its addition did not finish: "
+                    + "stop its agent (`systemctl disable --now mfsha`), or add it again"
                     + " (run `mfsha member add` on another node)");
 
     private final Object fileLock = new Object();

@@ -72,8 +72,8 @@ public final class MessageDispatcher implements Consumer<Received> {
     }
 
     /**
-     * Sets the receiver of election messages and of {@link Event.HeartbeatReceived}. Earlier messages are dropped, which the protocol tolerates like any
-     * packet loss.
+     * Sets the receiver of election messages and of {@link Event.HeartbeatReceived}. Earlier messages are dropped,
+     * which the protocol tolerates like any packet loss.
      */
     public void setElectionListener(Consumer<Event> listener) {
         electionListener = listener;

@@ -125,7 +125,8 @@ public final class Network implements AutoCloseable {
     }
 
     /**
-     * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
+     * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have
+     * missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
      */
     public void broadcastHeartbeat(PeerStatus status) {
         broadcast(_ -> new PeerMessage.NewestKey(keys.all().getFirst().fingerprint()));
@@ -226,11 +227,11 @@ public final class Network implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add(
-                    new Problem(
-                            ProblemId.ADDRESSES_CHANGED,
-                            "this node's addresses changed to " + cluster.self()
-                                    + ", but its agent still listens on the old ones: run `mfsha step-down && systemctl restart mfsha`"));
+            problems.add(new Problem(
+                    ProblemId.ADDRESSES_CHANGED,
+                    "this node's addresses changed to " + cluster.self()
+                            + ", but its agent still listens on the old ones: run "
+                            + "`mfsha step-down && systemctl restart mfsha`"));
         }
         if (keys.all().size() > 1) {
             problems.add(ProblemId.KEY_ROTATION_UNFINISHED.problem(
@@ -242,7 +243,8 @@ public final class Network implements AutoCloseable {
                         ProblemId.LINK_FAILED,
                         name + " is unreachable at "
                                 + Addresses.format(link.remote().getAddress())
-                                + " but reachable through another network: check cables, switches and firewalls between that address and "
+                                + " but reachable through another network: check cables, "
+                                + "switches and firewalls between that address and "
                                 + Addresses.format(link.local().getAddress())));
             }
         });

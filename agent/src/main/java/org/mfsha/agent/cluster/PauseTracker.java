@@ -90,21 +90,23 @@ public final class PauseTracker {
 
     private static Optional<String> problem(PauseNotice notice) {
         if (!notice.problem().isEmpty()) {
-            return Optional.of(
-                    notice.leader() + " reports: " + notice.problem()
-                            + ". No action is taken during a pause: run `mfsha resume` to end the pause and let a standby take over");
+            return Optional.of(notice.leader() + " reports: " + notice.problem()
+                    + ". No action is taken during a pause: run `mfsha resume` "
+                    + "to end the pause and let a standby take over");
         }
         return switch (notice.phase()) {
             case VOTER_PAUSED ->
                 Optional.of(
-                        notice.leader()
-                                + " is unreachable. It may still be serving, so no node takes over until the pause ends. Once its agent is running again, `mfsha resume` ends the pause immediately");
+                        notice.leader() + " is unreachable. It may still be serving, so no node takes over until the "
+                                + "pause ends. Once its agent is running again, `mfsha resume` ends the "
+                                + "pause immediately");
             case PAUSED ->
                 notice.renewed()
                         ? Optional.empty()
                         : Optional.of(
-                                notice.leader()
-                                        + " cannot reach a quorum. It continues to serve, but changes that it acknowledges may not be replicated. If this lasts until the pause ends, another node takes over without those changes");
+                                notice.leader() + " cannot reach a quorum. It continues to serve, but changes that "
+                                        + "it acknowledges may not be replicated. If this lasts until the "
+                                        + "pause ends, another node takes over without those changes");
             case REQUESTING, ENDING -> Optional.empty();
         };
     }

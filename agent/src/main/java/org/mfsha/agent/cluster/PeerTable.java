@@ -98,7 +98,10 @@ public final class PeerTable {
         return new ClockOffsets(voters, leaderClock.map(clock -> wallMillis - clock.wallAt(bootMillis)));
     }
 
-    /** Waits up to a second until the clocks of a quorum are known. A vote can arrive before the voter's first heartbeat. */
+    /**
+     * Waits up to a second until the clocks of a quorum are known. A vote can arrive before the voter's first
+     * heartbeat.
+     */
     public synchronized void awaitClocks(ClusterConfig cluster) throws InterruptedException {
         long deadline = BootClock.nanos() + HEARTBEAT_TIMEOUT_NANOS / 2;
         while (!cluster.isExternal()

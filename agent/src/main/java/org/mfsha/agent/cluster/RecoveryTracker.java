@@ -10,8 +10,8 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 
 /**
- * Keeps the latest recovery report of each leader until its outcome is in the history. Every node does this itself, so an interrupted
- * recovery is recorded even if its leader's host is lost. Thread-safe.
+ * Keeps the latest recovery report of each leader until its outcome is in the history. Every node does this itself, so
+ * an interrupted recovery is recorded even if its leader's host is lost. Thread-safe.
  */
 public final class RecoveryTracker {
     private final ConcurrentNavigableMap<Long, RecoveryStatus> byEpoch = new ConcurrentSkipListMap<>();

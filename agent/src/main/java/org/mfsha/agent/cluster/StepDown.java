@@ -25,7 +25,9 @@ import org.mfsha.core.replica.StepDownPolicy.Decision;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.DurableFile;
 
-/** Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe. */
+/**
+ * Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe.
+ */
 public final class StepDown {
     /** The request that makes a node write to its disk. The reply is one byte, which is 1 after a success. */
     public static final String DISK_REQUEST = "write-test";

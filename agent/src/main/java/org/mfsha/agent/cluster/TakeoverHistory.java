@@ -26,8 +26,8 @@ public final class TakeoverHistory {
     private static final int MAX_LOGGED = 1_000;
 
     /**
-     * The maximum number of lost entries in a takeover record, which keeps replies small. {@link LostChangeStore} stores all
-     * of them.
+     * The maximum number of lost entries in a takeover record, which keeps replies small. {@link LostChangeStore}
+     * stores all of them.
      */
     private static final int MAX_LISTED = 100;
 
@@ -102,7 +102,9 @@ public final class TakeoverHistory {
         return last();
     }
 
-    /** Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery. */
+    /**
+     * Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery.
+     */
     public static String serialize(TakeoverRecord record) {
         return RecordFile.toLine(record.withLost(List.of(), 0).withRecovery(Optional.empty()));
     }
@@ -124,8 +126,10 @@ public final class TakeoverHistory {
         LOG.log(
                 harmless ? Level.INFO : Level.ERROR,
                 harmless
-                        ? "discarded {0} changelog entries that were never acknowledged to clients; `mfsha history --lost {1}` lists them"
-                        : "{0} changelog entries were lost in the takeover of epoch {1}; `mfsha history --lost {1}` lists them:",
+                        ? "discarded {0} changelog entries that were never acknowledged "
+                                + "to clients; `mfsha history --lost {1}` lists them"
+                        : "{0} changelog entries were lost in the takeover of epoch "
+                                + "{1}; `mfsha history --lost {1}` lists them:",
                 changes.size(),
                 String.valueOf(epoch)); // MessageFormat would print a number as 1,234.
         List<String> descriptions =

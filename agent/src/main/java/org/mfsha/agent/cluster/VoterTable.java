@@ -77,9 +77,9 @@ public final class VoterTable {
         if (!lost && isBlankVoter(cluster, state) && !isNew(cluster)) {
             // Peers that remember a higher session number drop this node's messages, so it cannot know which case
             // applies.
-            return List.of(ProblemId.NO_VOTER_STATE.problem(
-                    "this node has an empty voter state, and does not vote until all nodes of a new cluster are running or"
-                            + " `mfsha member add` adds it. If it was a member before, see " + GUIDE));
+            return List.of(ProblemId.NO_VOTER_STATE.problem("this node has an empty voter state, and does not vote "
+                    + "until all nodes of a new cluster are running or"
+                    + " `mfsha member add` adds it. If it was a member before, see " + GUIDE));
         }
         return cluster.voters().stream()
                 .filter(node -> node.equals(cluster.self()) ? lost : reports(node, VoterReport::lost))

@@ -10,7 +10,8 @@ import org.mfsha.core.NodeKind;
  * The configured membership and election mode of the cluster, and the identity of this node. Immutable.
  *
  * @param self this node
- * @param nodes all nodes including this one: the candidates in order of priority, then the witnesses, then the remote standbys
+ * @param nodes all nodes including this one: the candidates in order of priority, then the witnesses, then the remote
+ *     standbys
  * @param agentPort the UDP and TCP port of every agent, 1 to 65535
  * @param election how the leader is elected
  * @param settleMillis with external election, how long a promotion waits for the failover managers to agree on which

@@ -232,7 +232,8 @@ final class ConfigChecks {
         if (!host.isReadable(master.cfg())) {
             String remedy = isHidden(master.cfg())
                     ? AS_ROOT
-                    : "join with a token from a candidate, or copy the example that comes with MooseFS (on Debian, from /usr/share/doc/moosefs-master/examples)";
+                    : "join with a token from a candidate, or copy the example that comes with "
+                            + "MooseFS (on Debian, from /usr/share/doc/moosefs-master/examples)";
             settings.report(Key.MASTER_CFG, "could not read MASTER_CFG " + master.cfg(), remedy);
         }
         if (!host.isExecutable(local.guardProgram())) {
@@ -250,7 +251,8 @@ final class ConfigChecks {
             settings.report(
                     Key.DATA_PATH,
                     message,
-                    "use a separate directory for DATA_PATH, because leftover files would take precedence in a restore");
+                    "use a separate directory for DATA_PATH, because "
+                            + "leftover files would take precedence in a restore");
         }
     }
 

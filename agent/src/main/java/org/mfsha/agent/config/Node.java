@@ -9,7 +9,8 @@ import org.mfsha.core.NodeKind;
  *
  * @param name unique in the cluster and at most 32 characters long: a letter or digit, followed by letters, digits or
  *     {@code . _ -}
- * @param addresses the addresses on which the node's agent listens; any node but a witness has at least one IPv4 address
+ * @param addresses the addresses on which the node's agent listens; any node but a witness has at least one IPv4
+ *     address
  * @param kind whether the node is a candidate, a witness or a remote standby
  */
 public record Node(String name, Addresses addresses, NodeKind kind) {

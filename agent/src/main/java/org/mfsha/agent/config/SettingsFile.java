@@ -72,7 +72,8 @@ public enum SettingsFile {
     }
 
     /**
-     * Decodes the output of {@link #encode}. Returns empty if the line does not start with a known file's name and a space.
+     * Decodes the output of {@link #encode}. Returns empty if the line does not start with a known file's name and a
+     * space.
      *
      * @throws IllegalArgumentException if the content is not Base64
      */

@@ -23,8 +23,8 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  * Immutable.
  *
  * @param version orders the configurations that were applied to the cluster; 0 for a host's local files that have never
- *     been applied. The upper bits are the {@link #generation}, the next 32 identify the content, and the lower bits break ties between concurrent
- *     changes
+ *     been applied. The upper bits are the {@link #generation}, the next 32 identify the content, and the lower bits
+ *     break ties between concurrent changes
  * @param texts the content of each file, decoded as ISO 8859-1; an empty string for a missing file. May contain
  *     passwords
  */

@@ -15,8 +15,8 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Keeps this node's copy of the data behind MooseFS's charts. mfsmaster saves it once per hour, and reads it after the
- * changelog (chartsdata.c, init.h; 3.0.117 and 4.59.2), so it can be replaced while a standby waits. mfsmaster ignores a
- * damaged file. The modification time identifies a version. Only one thread may call {@link #collectFrom} and
+ * changelog (chartsdata.c, init.h; 3.0.117 and 4.59.2), so it can be replaced while a standby waits. mfsmaster ignores
+ * a damaged file. The modification time identifies a version. Only one thread may call {@link #collectFrom} and
  * {@link #receive}; the other methods are thread-safe, and do not wait for these.
  */
 public final class Charts {

@@ -128,7 +128,9 @@ public final class ConfigStore {
         return cfg.with(paths);
     }
 
-    /** Replaces a file atomically, because mfsmaster may be reloading it. Only root and mfsmaster's group can read it. */
+    /**
+     * Replaces a file atomically, because mfsmaster may be reloading it. Only root and mfsmaster's group can read it.
+     */
     public static void writeForMaster(Path file, String text, Ownership ownership) throws IOException {
         if (Files.exists(file)
                 && Files.readString(file, StandardCharsets.ISO_8859_1).equals(text)) {

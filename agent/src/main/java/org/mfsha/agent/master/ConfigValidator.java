@@ -21,9 +21,9 @@ import org.mfsha.moosefs.config.MasterUser;
 /**
  * Validates a configuration with this host's own mfsmaster, users and groups.
  *
- * <p>mfsmaster is started with a named pipe as its metadata. It parses its files, and is killed when it opens that pipe, before it
- * opens a port (init.h, 3.0.117 to 4.59.2). Missing metadata would put dangerous advice into the system log. It does not report unknown keys of mfsmaster.cfg, nor values that it reads only after the metadata.
- * Thread-safe.
+ * <p>mfsmaster is started with a named pipe as its metadata. It parses its files, and is killed when it opens that
+ * pipe, before it opens a port (init.h, 3.0.117 to 4.59.2). Missing metadata would put dangerous advice into the system
+ * log. It does not report unknown keys of mfsmaster.cfg, nor values that it reads only after the metadata. Thread-safe.
  */
 public final class ConfigValidator {
     private static final long TIMEOUT_SECONDS = 20;

@@ -112,7 +112,8 @@ public final class EmergencySaves {
                     Files.move(save, hidden, StandardCopyOption.ATOMIC_MOVE);
                     LOG.log(
                             Level.WARNING,
-                            "renamed emergency metadata file {0} to {1} because mfsmaster would load it instead of the replica",
+                            "renamed emergency metadata file {0} to {1} because "
+                                    + "mfsmaster would load it instead of the replica",
                             save,
                             hidden);
                 } catch (NoSuchFileException _) {

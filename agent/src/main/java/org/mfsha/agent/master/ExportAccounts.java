@@ -11,7 +11,9 @@ import java.util.regex.Pattern;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 
-/** Resolves the users and groups that the exports name, as mfsmaster does on this host (exports.c, exports_parseuidgid). */
+/**
+ * Resolves the users and groups that the exports name, as mfsmaster does on this host (exports.c, exports_parseuidgid).
+ */
 public final class ExportAccounts {
     /** A name ends at an equals sign, because a password can follow if a comma is mistyped. */
     private static final Pattern MAPPING = Pattern.compile("(?:^|[ ,])map(?:root|all)=([^,:= ]+)(?::([^,= ]+))?");

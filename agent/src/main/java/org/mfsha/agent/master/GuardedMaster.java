@@ -231,7 +231,8 @@ public final class GuardedMaster implements AutoCloseable {
                     if (error instanceof TimeoutException) {
                         LOG.log(
                                 Level.ERROR,
-                                "the guard did not acknowledge the suspend command in time; killing the guard and its mfsmaster");
+                                "the guard did not acknowledge the suspend command in "
+                                        + "time; killing the guard and its mfsmaster");
                         killWithGuard();
                     }
                     return null;
@@ -342,7 +343,8 @@ public final class GuardedMaster implements AutoCloseable {
                         addressMissing = false;
                         LOG.log(
                                 Level.WARNING,
-                                "the virtual IP was removed from the interface by another process; the guard has restored it");
+                                "the virtual IP was removed from the interface by "
+                                        + "another process; the guard has restored it");
                     }
                     case "suspended" -> onSuspended(line);
                     default -> {}
@@ -380,7 +382,8 @@ public final class GuardedMaster implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(
                     Level.ERROR,
-                    "the guard has exited, but its mfsmaster may not have; kill that mfsmaster if it is still running: {0}",
+                    "the guard has exited, but its mfsmaster may not have; "
+                            + "kill that mfsmaster if it is still running: {0}",
                     Failures.message(e));
         }
         try {
@@ -388,7 +391,8 @@ public final class GuardedMaster implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(
                     Level.ERROR,
-                    "could not remove the virtual IP after the guard exited; it may still be assigned to this host: {0}",
+                    "could not remove the virtual IP after the guard exited; "
+                            + "it may still be assigned to this host: {0}",
                     Failures.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

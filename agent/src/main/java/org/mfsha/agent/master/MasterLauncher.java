@@ -43,7 +43,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * <ul>
  *   <li>{@code DATA_PATH} is the replica directory.
  *   <li>{@code MATOCL_LISTEN_HOST} and {@code MATOCS_LISTEN_HOST} are the virtual IP. If that address is not on an
- *       interface, mfsmaster cannot listen and exits. With several virtual IPs, the client port is bound to all addresses instead, because mfsmaster accepts only one; the firewall then refuses clients at any other address.
+ *       interface, mfsmaster cannot listen and exits. With several virtual IPs, the client port is bound to all
+ *       addresses instead, because mfsmaster accepts only one; the firewall then refuses clients at any other address.
  *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT} and {@code MATOCL_LISTEN_PORT} retain the values they
  *       had when this agent started. mfsmaster rereads them on SIGHUP, but the agent continues to use the old values.
  *   <li>Until {@link #allowClients}, the client port is the private one, at the first virtual IP only.
@@ -125,8 +126,8 @@ public final class MasterLauncher {
     /**
      * @param config the configuration of a candidate
      * @param runDirectory the directory for generated configuration files and logs
-     * @param unmanagedMasterServing reports whether an unmanaged mfsmaster is serving at the virtual IP on this host. If so, the
-     *     virtual IP is left in place until an mfsmaster started by this launcher serves.
+     * @param unmanagedMasterServing reports whether an unmanaged mfsmaster is serving at the virtual IP on this host.
+     *     If so, the virtual IP is left in place until an mfsmaster started by this launcher serves.
      */
     public MasterLauncher(Config config, Path runDirectory, BooleanSupplier unmanagedMasterServing, Kernel kernel) {
         this.kernel = kernel;
@@ -204,7 +205,9 @@ public final class MasterLauncher {
         }
     }
 
-    /** Hides the emergency metadata files of this host and watches for new ones. Must precede {@link #launchStandby}. */
+    /**
+     * Hides the emergency metadata files of this host and watches for new ones. Must precede {@link #launchStandby}.
+     */
     public EmergencySaves.Watch excludeEmergencySaves() throws IOException {
         return new EmergencySaves(Path.of("/"), user()).hideAndWatch();
     }

@@ -13,7 +13,10 @@ import org.mfsha.moosefs.takeover.RejectedEntry;
  * full. Thread-safe.
  */
 final class MasterOutput {
-    /** MooseFS 3 prefixes the copy of a syslog message (LOG_PERROR); MooseFS 4 colours messages until it has read its options. */
+    /**
+     * MooseFS 3 prefixes the copy of a syslog message (LOG_PERROR); MooseFS 4 colours messages until it has read its
+     * options.
+     */
     private static final Pattern DECORATION = Pattern.compile("^\\S+\\[[0-9]+]: |\\e(\\[[0-9;]*m|\\(B)");
 
     /**
@@ -34,11 +37,12 @@ final class MasterOutput {
     private static final Pattern ERROR = Pattern.compile("can't |!!!|error|- exiting$");
 
     /**
-     * Matches follow-up errors, which are logged after the message that states the cause, and a harmless warning about a
-     * file that the gate has removed.
+     * Matches follow-up errors, which are logged after the message that states the cause, and a harmless warning about
+     * a file that the gate has removed.
      */
-    private static final Pattern CONSEQUENCE = Pattern.compile(
-            "^init: .* failed|^error occurred during init|^error applying changelogs|^error$|^can't open changelog file: changelog_ml");
+    private static final Pattern CONSEQUENCE =
+            Pattern.compile("^init: .* failed|^error occurred during init|^error applying "
+                    + "changelogs|^error$|^can't open changelog file: changelog_ml");
 
     /** Matches the file name in a message (filesystem.c), which must not reach the unauthenticated status. */
     private static final Pattern FILE_NAME = Pattern.compile("(?<=file [0-9]{1,10}: ).*|(?<=edge: [0-9]{1,10},).*");

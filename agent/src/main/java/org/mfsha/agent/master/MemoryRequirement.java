@@ -31,14 +31,15 @@ public record MemoryRequirement(long neededBytes, long availableBytes) {
     }
 
     /**
-     * Returns a message for the operator if so much of a standby's mfsmaster is in swap space that reading it back would
-     * prolong a takeover.
+     * Returns a message for the operator if so much of a standby's mfsmaster is in swap space that reading it back
+     * would prolong a takeover.
      */
     public static Optional<String> swapProblem(long pid, Path proc) throws IOException {
         long swapped = readBytes(proc.resolve(Long.toString(pid)).resolve("status"), "VmSwap:");
         return Optional.of(
                         (swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would stall"
-                                + " clients for longer: set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the agent")
+                                + " clients for longer: set LOCK_MEMORY = 1 in "
+                                + "mfsmaster.cfg, or add memory, and restart the agent")
                 .filter(_ -> swapped > MAX_SWAPPED_BYTES);
     }
 

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.mfsha.linux.gate.PipeGate;
 
 /**
- * Locates the generated configuration file, the log file and the gate directory of each replica's mfsmaster. These files are stored outside
- * the replica directory.
+ * Locates the generated configuration file, the log file and the gate directory of each replica's mfsmaster. These
+ * files are stored outside the replica directory.
  *
  * @param directory the directory that contains these files for all replicas
  */

@@ -88,7 +88,10 @@ final class BuildExecutor {
         busy = false;
     }
 
-    /** Like {@link #abandon}, but the next build waits until the running one has stopped, so that only one of them needs memory. */
+    /**
+     * Like {@link #abandon}, but the next build waits until the running one has stopped, so that only one of them needs
+     * memory.
+     */
     void invalidate() {
         obsolete = busy;
     }

@@ -189,7 +189,9 @@ record DiskData(
         return new ReplicaDirSource(all.checkpoint(), changelogs(), all.ignored());
     }
 
-    /** Returns the changelog files, except for a {@link ReceivedLog} that has continued them since, in a later epoch. */
+    /**
+     * Returns the changelog files, except for a {@link ReceivedLog} that has continued them since, in a later epoch.
+     */
     List<Path> changelogs() throws IOException {
         return scanned.isPresent()
                 ? scanned.get().source().changelogs()

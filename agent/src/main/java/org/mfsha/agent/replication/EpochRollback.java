@@ -42,8 +42,8 @@ final class EpochRollback {
     }
 
     /**
-     * Returns the data that the agent has found at startup, without the last epoch if the previous agent exited during that
-     * takeover, before any client was served.
+     * Returns the data that the agent has found at startup, without the last epoch if the previous agent exited during
+     * that takeover, before any client was served.
      */
     DiskData withoutInterruptedTakeover(DiskData data) throws IOException {
         Lineage previous = data.lineage().beforeLatestLog();

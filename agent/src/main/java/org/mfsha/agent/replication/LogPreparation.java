@@ -71,7 +71,8 @@ final class LogPreparation {
         if (before.ifUnloaded().isPresent() && step.endOfHistory() == 0) {
             LOG.log(
                     Level.WARNING,
-                    "this node''s metadata belongs to another cluster or history, and will be archived; the leader is {0}",
+                    "this node''s metadata belongs to another cluster or "
+                            + "history, and will be archived; the leader is {0}",
                     leader.leader().id());
         }
         running = true;
@@ -143,8 +144,8 @@ final class LogPreparation {
     }
 
     /**
-     * Reports the lost entries of the replaced replicas in the background. That reads their whole checkpoint, which must
-     * not delay the second copy.
+     * Reports the lost entries of the replaced replicas in the background. That reads their whole checkpoint, which
+     * must not delay the second copy.
      */
     void reportLosses() {
         lossReported = lossReported

@@ -103,7 +103,8 @@ final class LostChangeReporter {
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
-                    "could not read checkpoint {0}; lost changelog entries are reported without the path names that it contains: {1}",
+                    "could not read checkpoint {0}; lost changelog entries are "
+                            + "reported without the path names that it contains: {1}",
                     checkpoint,
                     e.getMessage());
             return Optional.empty();

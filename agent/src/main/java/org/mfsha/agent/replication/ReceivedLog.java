@@ -24,9 +24,9 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
- * Stores the leader's entries while no mfsmaster has loaded the replica. They go to a further changelog in the replica's
- * directory, which is named like a metalogger's, so that a scan, release 0.1.0 and {@code mfsmaster -a} all read it.
- * Thread-safe.
+ * Stores the leader's entries while no mfsmaster has loaded the replica. They go to a further changelog in the
+ * replica's directory, which is named like a metalogger's, so that a scan, release 0.1.0 and {@code mfsmaster -a} all
+ * read it. Thread-safe.
  */
 final class ReceivedLog implements ReplicaLog {
     private static final String PREFIX = "changelog_ml.";
@@ -87,7 +87,9 @@ final class ReceivedLog implements ReplicaLog {
         return Optional.of(new ReceivedLog(store, data, source, tail));
     }
 
-    /** Returns whether the open logs lead from the checkpoint to the end, and a stopped master wrote nothing beyond it. */
+    /**
+     * Returns whether the open logs lead from the checkpoint to the end, and a stopped master wrote nothing beyond it.
+     */
     private static boolean endsWithReadableLogs(DiskData data, long checkpointVersion) throws IOException {
         long reached = checkpointVersion;
         for (ChangelogFile log : data.readableLogs().stream()

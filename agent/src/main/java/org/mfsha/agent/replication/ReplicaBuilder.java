@@ -35,7 +35,8 @@ import org.mfsha.moosefs.wire.Route;
 
 /**
  * Builds a new replica directory and starts a standby that loads it. This is slow, so it must not run on the core
- * thread or on the {@link ReplicaThread}. A restart ignores the new replica until {@link StandbySwap#commit} has succeeded.
+ * thread or on the {@link ReplicaThread}. A restart ignores the new replica until {@link StandbySwap#commit} has
+ * succeeded.
  */
 final class ReplicaBuilder {
     private static final Logger LOG = System.getLogger(ReplicaBuilder.class.getName());
@@ -233,8 +234,8 @@ final class ReplicaBuilder {
         launcher.saveRequest().await(1, route, () -> true);
         requireUsableCheckpoint(route);
         if (!(download(download, route) instanceof CheckpointDownload.Result.Complete(var checkpoint))) {
-            throw new IOException(
-                    "the unmanaged mfsmaster has never saved its metadata: wait for the save at the next full hour, or restart it once");
+            throw new IOException("the unmanaged mfsmaster has never saved its metadata: wait for "
+                    + "the save at the next full hour, or restart it once");
         }
         requireSameMetadata(checkpoint, installation, master);
         Standby standby = assembleAndLoad(ReplicaDirSource.scan(download), Lineage.EMPTY, OptionalLong.empty());

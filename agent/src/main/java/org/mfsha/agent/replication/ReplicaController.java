@@ -314,7 +314,9 @@ public final class ReplicaController
         return shared.state instanceof ReplicaState.Hot;
     }
 
-    /** Returns why this node cannot take over immediately, most important first; empty if it can or is already serving. */
+    /**
+     * Returns why this node cannot take over immediately, most important first; empty if it can or is already serving.
+     */
     public List<Condition> blockers() {
         return switch (shared.state) {
             case ReplicaState.Hot _ -> readiness.blockers();

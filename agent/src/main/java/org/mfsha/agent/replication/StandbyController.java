@@ -134,7 +134,8 @@ final class StandbyController {
             if (unmanaged.isPresent()) {
                 LOG.log(
                         Level.ERROR,
-                        "an unmanaged mfsmaster (pid {0}) is running in {1} although another node is the leader; stop it",
+                        "an unmanaged mfsmaster (pid {0}) is running in {1} "
+                                + "although another node is the leader; stop it",
                         unmanaged.get().pid(),
                         unmanaged.get().directory());
                 launcher.removeStaleVirtualIp();
@@ -494,7 +495,9 @@ final class StandbyController {
         }
     }
 
-    /** Records the changelog entry, if any, that made the standby's mfsmaster exit, and returns whether there is one. */
+    /**
+     * Records the changelog entry, if any, that made the standby's mfsmaster exit, and returns whether there is one.
+     */
     boolean recordRejectedEntry(Standby standby) {
         standby.master().rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
         return standby.master().rejectedEntry().isPresent();

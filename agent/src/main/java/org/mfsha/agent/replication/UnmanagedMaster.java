@@ -61,7 +61,8 @@ public final class UnmanagedMaster {
         }
         master().ifPresent(found -> LOG.log(
                 Level.INFO,
-                "found unmanaged mfsmaster (pid {0}) serving from {1}; it keeps running until this node is allowed to adopt it",
+                "found unmanaged mfsmaster (pid {0}) serving from {1}; it "
+                        + "keeps running until this node is allowed to adopt it",
                 found.pid(),
                 found.directory()));
     }
@@ -72,7 +73,8 @@ public final class UnmanagedMaster {
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
-                    "could not read the lineage of the newest replica; assuming that it contains data from a leader: {0}",
+                    "could not read the lineage of the newest replica; "
+                            + "assuming that it contains data from a leader: {0}",
                     e.getMessage());
             return false;
         }

@@ -7,8 +7,8 @@
  * {@link org.mfsha.agent.replication.ReplicaBuilder} builds a replica from this node's local files, from the leader,
  * from an existing MooseFS installation, or as an empty file system. Meanwhile,
  * {@link org.mfsha.agent.replication.ReceivedLog} stores the leader's entries.
- * {@link org.mfsha.agent.replication.RoleChange} passes the replica to the leader role, which the {@code serving} package
- * owns, and takes it back afterwards.
+ * {@link org.mfsha.agent.replication.RoleChange} passes the replica to the leader role, which the {@code serving}
+ * package owns, and takes it back afterwards.
  *
  * <p>{@link org.mfsha.agent.replication.UnmanagedMaster} tracks an mfsmaster that was serving on this host before mfsha
  * was set up; a standby replicates from it until this node may adopt it.

@@ -148,7 +148,9 @@ final class AgentOperations {
     }
 
     /**
-     * Starts a switchover to a candidate with a higher priority in the background. It is skipped during a recovery, which a second takeover would prolong, and during a planned restart, because the target may have just stepped down. The core repeats the request after the next delay.
+     * Starts a switchover to a candidate with a higher priority in the background. It is skipped during a recovery,
+     * which a second takeover would prolong, and during a planned restart, because the target may have just stepped
+     * down. The core repeats the request after the next delay.
      */
     void failBack(NodeId target) {
         if (node.recovery().filter(report -> report.status().active()).isEmpty()
@@ -192,7 +194,8 @@ final class AgentOperations {
                 LOG.log(
                         Level.WARNING,
                         cluster.isPaused()
-                                ? "shutting down during a pause: mfsmaster stops too, and no node will take over; start this agent again, then run `mfsha resume` to end the pause"
+                                ? "shutting down during a pause: mfsmaster stops too, and no node will take "
+                                        + "over; start this agent again, then run `mfsha resume` to end the pause"
                                 : "shutting down without a new leader: no standby could take over");
             }
         } catch (OperationException e) {

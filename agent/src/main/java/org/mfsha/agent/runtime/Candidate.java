@@ -65,7 +65,10 @@ import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
 
-/** A candidate or a remote standby: a node that can become the leader. Groups its metadata, mfsmaster, the virtual IP and the operator's hooks. */
+/**
+ * A candidate or a remote standby: a node that can become the leader. Groups its metadata, mfsmaster, the virtual IP
+ * and the operator's hooks.
+ */
 final class Candidate implements LocalNode {
     private static final Logger LOG = System.getLogger(Candidate.class.getName());
     private static final Duration VIRTUAL_IP_CHECK_INTERVAL = Duration.ofSeconds(3);

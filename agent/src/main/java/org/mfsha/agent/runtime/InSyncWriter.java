@@ -98,12 +98,12 @@ final class InSyncWriter {
         long now = System.nanoTime();
         OptionalLong since = writingSince;
         return since.isPresent() && now - since.getAsLong() > writeTimeout.toNanos()
-                ? Optional.of(
-                        new Problem(
-                                ProblemId.DISK_FAILED,
-                                "a write to this node's disk has been blocked for "
-                                        + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
-                                        + " s, so the node can neither vote nor take over: check the storage that holds DATA_PATH"))
+                ? Optional.of(new Problem(
+                        ProblemId.DISK_FAILED,
+                        "a write to this node's disk has been blocked for "
+                                + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
+                                + " s, so the node can neither vote nor take over: "
+                                + "check the storage that holds DATA_PATH"))
                 : problem;
     }
 

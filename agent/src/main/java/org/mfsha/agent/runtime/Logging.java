@@ -31,7 +31,9 @@ final class Logging extends Formatter {
         this.journal = journal;
     }
 
-    /** Replaces the default handler. systemd sets JOURNAL_STREAM if the output goes to the journal (systemd.exec(5)). */
+    /**
+     * Replaces the default handler. systemd sets JOURNAL_STREAM if the output goes to the journal (systemd.exec(5)).
+     */
     static void install(System.Logger.Level level) {
         var handler = new ConsoleHandler();
         handler.setLevel(Level.ALL);

@@ -27,12 +27,12 @@ import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.wire.ChunkserverList;
 
 /**
- * Resets this host's connections with the chunkserver on a node whose host has been lost. MooseFS itself waits for 10 s in
- * the master (matocsserv.c), and for 80 s in a chain of chunkservers (mainserv.c, writedata.c; 4.59.2).
+ * Resets this host's connections with the chunkserver on a node whose host has been lost. MooseFS itself waits for 10 s
+ * in the master (matocsserv.c), and for 80 s in a chain of chunkservers (mainserv.c, writedata.c; 4.59.2).
  *
- * <p>A missing heartbeat may only mean that the agent has stopped, so the host's kernel must be silent too, and a connection
- * is reset only if TCP gets no reply on it. If the host is alive nevertheless, MooseFS reconnects and repeats the unconfirmed writes, as after its own timeouts.
- * Not thread-safe.
+ * <p>A missing heartbeat may only mean that the agent has stopped, so the host's kernel must be silent too, and a
+ * connection is reset only if TCP gets no reply on it. If the host is alive nevertheless, MooseFS reconnects and
+ * repeats the unconfirmed writes, as after its own timeouts. Not thread-safe.
  */
 final class LostHostReset {
     private static final Logger LOG = System.getLogger(LostHostReset.class.getName());
@@ -98,7 +98,9 @@ final class LostHostReset {
         }
     }
 
-    /** Tries to connect, and returns whether the host has neither accepted nor refused that for {@link #MIN_SILENCE}. */
+    /**
+     * Tries to connect, and returns whether the host has neither accepted nor refused that for {@link #MIN_SILENCE}.
+     */
     boolean isSilent(InetSocketAddress agent) {
         try (var socket = new Socket()) {
             socket.connect(agent, PROBE_TIMEOUT_MILLIS);
@@ -128,7 +130,10 @@ final class LostHostReset {
         return votes >= config.quorumSize() ? lost : Set.of();
     }
 
-    /** Returns the connections to reset. An attempt to connect is selected if it was already pending at the previous call. */
+    /**
+     * Returns the connections to reset. An attempt to connect is selected if it was already pending at the previous
+     * call.
+     */
     List<TcpConnections.Entry> select(Set<InetAddress> lost, List<TcpConnections.Entry> entries) {
         List<TcpConnections.Entry> affected = entries.stream()
                 .filter(entry -> lost.contains(entry.connection().remote().getAddress()))

@@ -99,11 +99,11 @@ final class ProblemCollector {
         Config config = currentConfig.get();
         List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
-            problems.add(
-                    new Problem(
-                            ProblemId.ELECTION_SETTINGS_MISMATCH,
-                            peer
-                                    + " and this node ignore each other in elections because their CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings identical and restart that node's agent"));
+            problems.add(new Problem(
+                    ProblemId.ELECTION_SETTINGS_MISMATCH,
+                    peer + " and this node ignore each other in elections because their "
+                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings "
+                            + "identical and restart that node's agent"));
         }
         warnings.get()
                 .forEach(warning ->
@@ -123,10 +123,10 @@ final class ProblemCollector {
                 .map(Finding::toProblem)
                 .ifPresent(problems::add);
         if (nodes.stream().noneMatch(NodeStatus::hot) && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
-            problems.add(
-                    new Problem(
-                            ProblemId.NO_HOT_STANDBY,
-                            "there is no hot standby: if the leader fails now, no node can take over until a standby is ready"));
+            problems.add(new Problem(
+                    ProblemId.NO_HOT_STANDBY,
+                    "there is no hot standby: if the leader fails now, no "
+                            + "node can take over until a standby is ready"));
         }
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
@@ -182,11 +182,11 @@ final class ProblemCollector {
 
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
         if (!node.reachable()) {
-            problems.add(
-                    new Problem(
-                            ProblemId.NODE_UNREACHABLE,
-                            node.name()
-                                    + " is not reachable: check that its agent is running (`systemctl status mfsha` on that node), that its network is up, and that AGENT_PORT is open in all firewalls"));
+            problems.add(new Problem(
+                    ProblemId.NODE_UNREACHABLE,
+                    node.name() + " is not reachable: check that its agent is running (`systemctl status "
+                            + "mfsha` on that node), that its network is up, and that AGENT_PORT is "
+                            + "open in all firewalls"));
         }
         if (node.role() == Role.SUPERSEDED) {
             problems.add(new Problem(

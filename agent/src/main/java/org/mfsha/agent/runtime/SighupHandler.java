@@ -32,7 +32,8 @@ final class SighupHandler {
         } catch (ReflectiveOperationException e) {
             LOG.log(
                     Level.WARNING,
-                    "could not install the SIGHUP handler, so SIGHUP will terminate the agent; use `mfsha reload` instead",
+                    "could not install the SIGHUP handler, so SIGHUP will "
+                            + "terminate the agent; use `mfsha reload` instead",
                     e);
         }
     }

@@ -42,10 +42,12 @@ import org.mfsha.moosefs.wire.MooseVersion;
 final class StatusCollector {
     private static final Problem NOT_SYNCHRONOUS = new Problem(
             ProblemId.NOT_SYNCHRONOUS,
-            "synchronous replication is inactive because no standby is in sync: if the leader's host fails now, the most recent acknowledged changes will be lost");
+            "synchronous replication is inactive because no standby is in sync: if the "
+                    + "leader's host fails now, the most recent acknowledged changes will be lost");
     private static final Problem CLIENTS_BLOCKED = new Problem(
             ProblemId.CLIENTS_BLOCKED,
-            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync: start a standby, or set SYNCHRONOUS = on and run `mfsha reload`");
+            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync: "
+                    + "start a standby, or set SYNCHRONOUS = on and run `mfsha reload`");
 
     private final Members members;
     private final PeerTable peers;

@@ -13,7 +13,8 @@ import org.mfsha.agent.workers.Workers;
  * Handles uncaught exceptions in the agent's threads.
  *
  * <p>The failure of an essential task, such as the health check, terminates the agent: the guard stops mfsmaster,
- * another node takes over, and systemd restarts the agent. Other failures are only reported; see {@link Workers}. Thread-safe.
+ * another node takes over, and systemd restarts the agent. Other failures are only reported; see {@link Workers}.
+ * Thread-safe.
  */
 final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     private static final Logger LOG = System.getLogger(ThreadFailures.class.getName());

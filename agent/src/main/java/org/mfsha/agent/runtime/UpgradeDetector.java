@@ -16,7 +16,8 @@ import org.mfsha.agent.cluster.status.ProblemId;
 final class UpgradeDetector {
     private static final Problem REPLACED = new Problem(
             ProblemId.AGENT_OUTDATED,
-            "the mfsha installation has changed, but this agent still runs the old version: restart it with `mfsha step-down && systemctl restart mfsha`");
+            "the mfsha installation has changed, but this agent still runs the old "
+                    + "version: restart it with `mfsha step-down && systemctl restart mfsha`");
 
     private final Optional<Path> markerFile;
     private final String identity;

@@ -124,7 +124,8 @@ final class ChangelogTailer implements AutoCloseable {
         } catch (IOException | IllegalArgumentException e) {
             LOG.log(
                     Level.WARNING,
-                    "could not copy entries from the changelog file of mfsmaster; receiving them over a metalogger connection instead: {0}",
+                    "could not copy entries from the changelog file of mfsmaster; "
+                            + "receiving them over a metalogger connection instead: {0}",
                     e.getMessage());
             incomplete = true;
             fallbackStream = Optional.of(ChangelogStream.start(

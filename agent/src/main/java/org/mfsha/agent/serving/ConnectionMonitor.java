@@ -87,7 +87,8 @@ final class ConnectionMonitor {
                 intervalMillis =
                         status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
                 retries.run(
-                        "could not update the list of client connections, so clients would be slow to notice a takeover",
+                        "could not update the list of client connections, so "
+                                + "clients would be slow to notice a takeover",
                         this::broadcastNow);
                 if (BootClock.nanos() >= linkCheckDue) {
                     linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);

@@ -179,9 +179,8 @@ final class DiskReserve {
 
     private Optional<String> diskProblem() {
         return allocationFailure
-                .map(reason ->
-                        "the disk is full, and the leader can write changelog entries only until its preallocated space runs out: free disk space ("
-                                + reason + ")")
+                .map(reason -> "the disk is full, and the leader can write changelog entries only "
+                        + "until its preallocated space runs out: free disk space (" + reason + ")")
                 .or(() -> isIncomplete.getAsBoolean()
                         ? Optional.of("mfsmaster could not write all entries to its changelog")
                         : Optional.empty());

@@ -59,8 +59,8 @@ final class HealthCheck implements AutoCloseable {
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
      * @param whileHung called repeatedly while mfsmaster is hung
      * @param onRecovered called when mfsmaster is no longer hung
-     * @param repliesHeld returns whether mfsmaster's replies are being held back, in which case a missing reply does not
-     *     indicate a hang
+     * @param repliesHeld returns whether mfsmaster's replies are being held back, in which case a missing reply does
+     *     not indicate a hang
      * @param onVersion receives the version of mfsmaster's next changelog entry after each reply
      */
     HealthCheck(
@@ -95,9 +95,9 @@ final class HealthCheck implements AutoCloseable {
 
     /** Returns a message for the operator if mfsmaster has been busy with a single request for a long time. */
     Optional<String> problem() {
-        return busyFor.map(
-                duration -> "mfsmaster has been busy with a single request for " + duration.toSeconds()
-                        + " s, and all clients are waiting; a snapshot or a recursive operation on many files can take this long");
+        return busyFor.map(duration -> "mfsmaster has been busy with a single request for " + duration.toSeconds()
+                + " s, and all clients are waiting; a snapshot or a "
+                + "recursive operation on many files can take this long");
     }
 
     /** Returns a message for the operator if mfsmaster hangs, but killing it would not help yet. */

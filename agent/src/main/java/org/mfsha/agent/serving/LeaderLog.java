@@ -90,12 +90,11 @@ final class LeaderLog implements ChangelogSink {
     Optional<String> problem() {
         Optional<String> gap = Optional.of(gapBeforeVersion)
                 .filter(version -> version > 0)
-                .map(
-                        version -> "the leader log is missing entries before version " + version
-                                + ": until a newer checkpoint is archived, they exist only in mfsmaster's files and on the standbys");
-        return failure.map(reason ->
-                        "could not write the leader log, so the latest entries exist only in mfsmaster's files and on the standbys: "
-                                + reason)
+                .map(version -> "the leader log is missing entries before version " + version
+                        + ": until a newer checkpoint is archived, they exist only "
+                        + "in mfsmaster's files and on the standbys");
+        return failure.map(reason -> "could not write the leader log, so the latest entries exist "
+                        + "only in mfsmaster's files and on the standbys: " + reason)
                 .or(() -> gap);
     }
 }

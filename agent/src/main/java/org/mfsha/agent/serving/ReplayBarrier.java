@@ -31,7 +31,8 @@ public final class ReplayBarrier {
     private ReplayBarrier() {}
 
     /**
-     * Returns whether a standby replays, within about a second, the entries before a version and any others that it has.
+     * Returns whether a standby replays, within about a second, the entries before a version and any others that it
+     * has.
      *
      * @throws IOException if the node has no standby, or does not reply within the timeout
      */

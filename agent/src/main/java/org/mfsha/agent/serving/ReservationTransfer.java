@@ -119,7 +119,8 @@ public final class ReservationTransfer {
         } catch (IOException | ExecutionException | TimeoutException e) {
             LOG.log(
                     Level.WARNING,
-                    "could not carry the append reservations over, so appends wait for the mounts as after a crash: {0}",
+                    "could not carry the append reservations over, so appends "
+                            + "wait for the mounts as after a crash: {0}",
                     e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

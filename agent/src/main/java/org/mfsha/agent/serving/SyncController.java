@@ -132,7 +132,9 @@ final class SyncController {
         return heldSinceNanos().isPresent();
     }
 
-    /** Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; an earlier time if replies are dropped. */
+    /**
+     * Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; an earlier time if replies are dropped.
+     */
     Optional<Long> heldSinceNanos() {
         return syncReplication
                 .map(SyncReplication::heldSinceNanos)
@@ -146,7 +148,8 @@ final class SyncController {
 
     private void scheduleSyncRetry(String reason) {
         syncProblem = Optional.of((syncMode == SynchronousStandbys.Mode.STRICT
-                        ? "clients are blocked because SYNCHRONOUS is strict and synchronous replication does not work on this host: "
+                        ? "clients are blocked because SYNCHRONOUS is strict and "
+                                + "synchronous replication does not work on this host: "
                         : "synchronous replication is not active: ")
                 + reason);
         retries.runAfter(SYNC_RETRY_INTERVAL, "synchronous replication is not active", () -> setMode(syncMode));

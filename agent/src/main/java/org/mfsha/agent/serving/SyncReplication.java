@@ -80,7 +80,8 @@ final class SyncReplication implements AutoCloseable {
      *     replies have been blocked so far
      * @param epoch supplies the current epoch
      * @param leaseUntilNanos supplies the lease expiry on {@code CLOCK_BOOTTIME}
-     * @param changelogIncomplete returns whether mfsmaster has produced entries that are missing from its changelog file
+     * @param changelogIncomplete returns whether mfsmaster has produced entries that are missing from its changelog
+     *     file
      * @throws IOException if the kernel does not support the reply queue
      */
     SyncReplication(

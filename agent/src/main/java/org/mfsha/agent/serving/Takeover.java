@@ -147,7 +147,10 @@ public final class Takeover {
         return new TakeoverResult(leaderLog, plan.inherited(), plan.idsAreSafe());
     }
 
-    /** Must succeed before other nodes get the takeover entries. An {@link IOException} would signal that no client was served. */
+    /**
+     * Must succeed before other nodes get the takeover entries. An {@link IOException} would signal that no client was
+     * served.
+     */
     private static void clear(TakeoverMarker marker) {
         try {
             marker.clear();
@@ -181,7 +184,8 @@ public final class Takeover {
             }
             LOG.log(
                     Level.WARNING,
-                    "mfsmaster was not seen listening, but it has written changelog entries and may have served clients; continuing the takeover: {0}",
+                    "mfsmaster was not seen listening, but it has written changelog entries "
+                            + "and may have served clients; continuing the takeover: {0}",
                     e.getMessage());
         }
     }
@@ -196,9 +200,9 @@ public final class Takeover {
     }
 
     /**
-     * Polls the private client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2). mfsmaster's
-     * startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any other
-     * candidate would have to do as well.
+     * Polls the private client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2).
+     * mfsmaster's startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any
+     * other candidate would have to do as well.
      */
     private void awaitListening(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
         var detector = new HangDetector(() -> startTimeout, 0, BootClock.nanos());

@@ -36,8 +36,8 @@ public record TakeoverRequest(
     /** The reason in the takeover history for an epoch that started with the adoption of an unmanaged mfsmaster. */
     private static final String ADOPTION = "adoption";
 
-    private static final String IDS_AT_RISK =
-            "the inode numbers of lost files may be reused: remount the clients that could still reach the previous leader";
+    private static final String IDS_AT_RISK = "the inode numbers of lost files may be reused: remount the "
+            + "clients that could still reach the previous leader";
 
     /** Covers the age of the log position in a heartbeat, and the heartbeat's transmission. */
     private static final Duration REPORT_DELAY = Duration.ofMillis(500);

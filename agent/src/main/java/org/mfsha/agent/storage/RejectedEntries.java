@@ -86,8 +86,8 @@ public final class RejectedEntries {
     }
 
     /**
-     * Returns a version like {@link #minCheckpointVersion}, but one that also avoids a skipped entry, because similar entries
-     * may follow it.
+     * Returns a version like {@link #minCheckpointVersion}, but one that also avoids a skipped entry, because similar
+     * entries may follow it.
      */
     public long preferredCheckpointVersion() {
         return Math.max(minCheckpointVersion(), lastRejectedVersion + 1);

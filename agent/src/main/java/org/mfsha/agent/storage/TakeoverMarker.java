@@ -10,8 +10,8 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
  * Records a takeover in progress, so that the next agent can roll it back if this one exits before mfsmaster has
- * served. The marker is valid only until the host reboots, because a power failure can remove the entries that show that
- * mfsmaster has served. It therefore needs no fsync. Not thread-safe.
+ * served. The marker is valid only until the host reboots, because a power failure can remove the entries that show
+ * that mfsmaster has served. It therefore needs no fsync. Not thread-safe.
  */
 public final class TakeoverMarker {
     private final Path file;

@@ -70,8 +70,8 @@ public final class Workers {
     }
 
     /**
-     * Runs an optional task once, reports its failure, and returns whether it succeeded. Other errors, such as a lack of
-     * memory, concern the whole agent.
+     * Runs an optional task once, reports its failure, and returns whether it succeeded. Other errors, such as a lack
+     * of memory, concern the whole agent.
      */
     public static boolean runOptional(Runnable task) {
         try {

@@ -33,7 +33,9 @@ final class ProseTest {
     void textContainsNoVagueWords() throws IOException {
         Pattern vague = vagueWords();
         List<String> hits = new ArrayList<>();
-        for (Path file : files(SOURCE_FILE, OTHER_TEXT_FILE)) {
+        List<Path> files = files(SOURCE_FILE, OTHER_TEXT_FILE);
+        assertThat(files).contains(Path.of("scripts/test"));
+        for (Path file : files) {
             List<String> lines = Files.readAllLines(ROOT.resolve(file));
             for (int i = 0; i < lines.size(); i++) {
                 if (vague.matcher(splitIdentifiers(lines.get(i))).find()) {
@@ -42,6 +44,21 @@ final class ProseTest {
             }
         }
         assertThat(hits).as("lines with a word from %s", WORD_LIST).isEmpty();
+    }
+
+    /** The formatters wrap code, but neither comments nor strings. */
+    @Test
+    void javaAndCLinesHaveAtMost120Characters() throws IOException {
+        List<String> hits = new ArrayList<>();
+        for (Path file : files(Pattern.compile(".*\\.(java|c|h)"))) {
+            List<String> lines = Files.readAllLines(ROOT.resolve(file));
+            for (int i = 0; i < lines.size(); i++) {
+                if (lines.get(i).length() > 120) {
+                    hits.add("%n%s:%d".formatted(file, i + 1));
+                }
+            }
+        }
+        assertThat(hits).isEmpty();
     }
 
     @Test
@@ -91,7 +108,7 @@ final class ProseTest {
                 return FileVisitResult.CONTINUE;
             }
         });
-        assertThat(files).contains(Path.of("scripts/test"));
+        assertThat(files).isNotEmpty();
         return files;
     }
 }

@@ -36,11 +36,13 @@ final class JsonReference {
 
     void describe(Page page) throws IOException {
         page.section("JSON output")
-                .paragraph(
-                        "With `--json`, `mfsha status` prints a Status, `history` a list of TakeoverRecord, `history --lost` a"
-                                + " LostChangeList, `verify` a VerificationRun, and `member list` a list of Member. `doctor` prints `worst`"
-                                + " (a severity or `none`), `findings` (a list of Finding) and `passed` (the subjects of the other checks)."
-                                + " An optional member is left out if it is empty. Times are in ISO 8601.");
+                .paragraph("With `--json`, `mfsha status` prints a Status, `history` "
+                        + "a list of TakeoverRecord, `history --lost` a"
+                        + " LostChangeList, `verify` a VerificationRun, and `member "
+                        + "list` a list of Member. `doctor` prints `worst`"
+                        + " (a severity or `none`), `findings` (a list of Finding) and "
+                        + "`passed` (the subjects of the other checks)."
+                        + " An optional member is left out if it is empty. Times are in ISO 8601.");
         for (int index = 0; index < records.size(); index++) { // Describing a member can add a record.
             Class<?> type = records.get(index);
             Map<String, String> texts = parameters(type);

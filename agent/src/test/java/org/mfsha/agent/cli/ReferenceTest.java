@@ -30,8 +30,8 @@ final class ReferenceTest {
         }
 
         assertThat(file)
-                .as(
-                        "docs/reference/manual.md is out of date: run this test with the environment variable CI unset, then commit the file")
+                .as("docs/reference/manual.md is out of date: run this test with the "
+                        + "environment variable CI unset, then commit the file")
                 .hasContent(current);
     }
 
@@ -42,9 +42,9 @@ final class ReferenceTest {
 
         new JsonReference().describe(page);
         page.section("Hooks")
-                .paragraph(
-                        "Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. The agent on a candidate runs them with one argument."
-                                + " See [how to use hooks](../how-to/operations.md#run-hooks-when-the-leader-changes).")
+                .paragraph("Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. "
+                        + "The agent on a candidate runs them with one argument."
+                        + " See [how to use hooks](../how-to/operations.md#run-hooks-when-the-leader-changes).")
                 .subsection("Directories and arguments");
         for (HookType type : HookType.values()) {
             page.item(type.directory() + " " + type.argument(), type.description());
@@ -78,9 +78,11 @@ final class ReferenceTest {
         return """
                 # Reference
 
-                This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not edit it: `ReferenceTest` regenerates it.
+                This file is generated from the program, like the manual pages `mfsha(8)` and `mfsha.cfg(5)`. Do not \
+                edit it: `ReferenceTest` regenerates it.
 
-                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), [JSON output](#json-output), [hooks](#hooks),
+                [Commands](#commands), [exit status](#exit-status), [files](#files), [configuration](#configuration), \
+                [JSON output](#json-output), [hooks](#hooks),
                 [metrics](#metrics), [doctor findings](#doctor-findings)
 
                 """ + page;

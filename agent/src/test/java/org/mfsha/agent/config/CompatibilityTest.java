@@ -46,8 +46,8 @@ import tools.jackson.jr.ob.JSON;
 
 /**
  * Checks the promises of docs/reference/compatibility.md against the data in {@code src/test/resources/releases}. Never
- * change that data. To add a release, start a lab, write a file, apply new exports, switch over twice, verify m2, put it
- * into maintenance mode, and save the same files from m2 as for the preceding release.
+ * change that data. To add a release, start a lab, write a file, apply new exports, switch over twice, verify m2, put
+ * it into maintenance mode, and save the same files from m2 as for the preceding release.
  */
 @ParameterizedClass
 @ValueSource(strings = "0.1.0")

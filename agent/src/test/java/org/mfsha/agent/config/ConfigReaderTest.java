@@ -189,8 +189,10 @@ final class ConfigReaderTest {
                         """))
                 .containsExactly(
                         "5: ARCHIVE_KEEP_DAYS = 0 is not an integer in the range 1 to 36500; the default is 30",
-                        "6: ARCHIVE_MAX_SIZE = 1MiB is not a valid size of at least 64.0 MiB; use a value such as 20GiB (the default)",
-                        "7: ARCHIVE_CHECKPOINT_HOURS = daily is not an integer in the range 1 to 8760; the default is 24");
+                        "6: ARCHIVE_MAX_SIZE = 1MiB is not a valid size of at least "
+                                + "64.0 MiB; use a value such as 20GiB (the default)",
+                        "7: ARCHIVE_CHECKPOINT_HOURS = daily is not an integer "
+                                + "in the range 1 to 8760; the default is 24");
     }
 
     @Test
@@ -205,8 +207,11 @@ final class ConfigReaderTest {
     void rejectsHttpPortEqualToAgentPortAndHostNameAsListenAddress() throws Exception {
         assertThat(problems(VALID_CONFIG + "HTTP_LISTEN = localhost\nHTTP_PORT = 9430\n"))
                 .containsExactlyInAnyOrder(
-                        "6: HTTP_PORT and AGENT_PORT are both 9430; choose a different HTTP_PORT, or set it to 0 to disable HTTP",
-                        "5: HTTP_LISTEN = localhost is not a valid IP address; use * for all IPv4 addresses of this host, :: for all IPv4 and IPv6 addresses, or a single address such as 127.0.0.1");
+                        "6: HTTP_PORT and AGENT_PORT are both 9430; choose a "
+                                + "different HTTP_PORT, or set it to 0 to disable HTTP",
+                        "5: HTTP_LISTEN = localhost is not a valid IP address; use * for all IPv4 "
+                                + "addresses of this host, :: for all IPv4 and IPv6 addresses, or a single address "
+                                + "such as 127.0.0.1");
     }
 
     @ParameterizedTest
@@ -313,9 +318,8 @@ final class ConfigReaderTest {
         Path file = write(VALID_CONFIG + "ELECTION = dice\n");
         assertThatThrownBy(() -> new ConfigReader(host).read(file))
                 .isInstanceOf(ConfigException.class)
-                .hasMessage(
-                        file
-                                + ":5: ELECTION = dice is invalid; use internal (the agents elect the leader) or external (ucarp or keepalived elects it)");
+                .hasMessage(file + ":5: ELECTION = dice is invalid; use internal (the agents elect the "
+                        + "leader) or external (ucarp or keepalived elects it)");
     }
 
     @ParameterizedTest

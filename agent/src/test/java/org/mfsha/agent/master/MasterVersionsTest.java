@@ -13,8 +13,8 @@ class MasterVersionsTest {
     void versionOlderThanLeaderVersionPreventsStandbyAndTakeover() {
         MasterVersions versions = MasterVersions.parse(OLD, OLD, Optional.of(NEW));
         assertThat(versions.installedTooOldReason())
-                .contains(
-                        "the installed mfsmaster 3.0.117 is older than the leader's 4.57.5; install MooseFS 4.57.5 on that node");
+                .contains("the installed mfsmaster 3.0.117 is older than the leader's "
+                        + "4.57.5; install MooseFS 4.57.5 on that node");
         assertThat(versions.runningTooOldReason()).isPresent();
         assertThat(versions.isReplaced()).isFalse();
     }

@@ -167,7 +167,8 @@ final class SharedConfigurationIT {
     @Test
     void reportsEachInvalidLineWithoutSecrets() throws Exception {
         List<String> warnings = warnings(
-                "* / rw,mapall=no-such-user\n* / rw,pasword=hunter2\n* / md5pass=hunter2\nhost / rw\n* / maproot=0;password=hunter2\n",
+                "* / rw,mapall=no-such-user\n* / rw,pasword=hunter2\n* / "
+                        + "md5pass=hunter2\nhost / rw\n* / maproot=0;password=hunter2\n",
                 "AUTH_CODE hunter2\n");
 
         assertThat(warnings).hasSize(6).noneMatch(warning -> warning.contains("hunter2"));

@@ -46,9 +46,7 @@ final class ReplicaSourcesTest {
 
     @Test
     void reportsLostChangesWhenRebuildingFromLeaderDespiteCorruptChangelog() throws Exception {
-        Files.writeString(
-                directory.resolve("changelog.0.mfs"),
-                """
+        Files.writeString(directory.resolve("changelog.0.mfs"), """
                 10: 5|UNLINK(1,a):3
                 11: 5|CREATE(1,b12: 5|UNLINK(1,c):4
                 13: 5|UNLINK(1,d):5

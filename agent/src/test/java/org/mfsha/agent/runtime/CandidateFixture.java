@@ -137,7 +137,10 @@ final class CandidateFixture implements AutoCloseable {
         }
     }
 
-    /** Creates the candidate in a directory that is empty or has the data of another one, and returns when its standby is hot. */
+    /**
+     * Creates the candidate in a directory that is empty or has the data of another one, and returns when its standby
+     * is hot.
+     */
     CandidateFixture(Path root, Settings settings) throws Exception {
         this.root = root;
         this.settings = settings;

@@ -216,8 +216,8 @@ final class ProblemCollectorTest {
         assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
                 .singleElement()
                 .asString()
-                .contains(
-                        "2 changelog entries were lost in the takeover of epoch 9: run `mfsha history --lost 9` for details");
+                .contains("2 changelog entries were lost in the takeover of epoch "
+                        + "9: run `mfsha history --lost 9` for details");
         assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
                 .isEmpty();
     }

@@ -10,8 +10,8 @@ import org.mfsha.core.NodeId;
  *
  * @param backoffUntil the earliest time for the next campaign
  * @param failedAttempts the number of failed campaigns since the last message from a leader
- * @param fetchFailingSince for each node, the time since which it has failed to deliver entries that it claimed to have;
- *     cleared by a message from a leader
+ * @param fetchFailingSince for each node, the time since which it has failed to deliver entries that it claimed to
+ *     have; cleared by a message from a leader
  * @param ineligible why the latest campaign found this node ineligible; cleared by a message from a leader
  * @param lossAcceptedUntil the time until which the operator permits this node to become the leader despite data loss
  */

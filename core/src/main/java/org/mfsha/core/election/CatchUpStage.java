@@ -188,8 +188,8 @@ final class CatchUpStage extends Role {
 
     private static LogComparison.Verdict.Ineligible noSyncStandbyVerdict(CampaignState campaign) {
         return new LogComparison.Verdict.Ineligible(
-                "only " + campaign.inSync().names()
-                        + " are known to have all entries acknowledged to clients, and none of them responds: bring one back",
+                "only " + campaign.inSync().names() + " are known to have all entries acknowledged to clients, "
+                        + "and none of them responds: bring one back",
                 true);
     }
 

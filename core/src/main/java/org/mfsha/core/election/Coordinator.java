@@ -28,8 +28,8 @@ public final class Coordinator implements ElectionStateMachine {
     /**
      * Creates the state machine of a node that is starting or restarting.
      *
-     * @param voterState the last persisted voter state; {@link VoterState#INITIAL} only for a new member, never for a node that
-     *     lost its disk
+     * @param voterState the last persisted voter state; {@link VoterState#INITIAL} only for a new member, never for a
+     *     node that lost its disk
      * @param inSync the last persisted value of {@link View#inSync}
      * @param now the current time
      */
@@ -100,7 +100,8 @@ public final class Coordinator implements ElectionStateMachine {
             case Event.FailoverManagerCommand _ ->
                 context.reply(
                         false,
-                        "this cluster does not use an external failover manager (ELECTION = internal): use mfsha switchover");
+                        "this cluster does not use an external failover manager "
+                                + "(ELECTION = internal): use mfsha switchover");
         }
     }
 

@@ -11,8 +11,8 @@ import org.mfsha.core.protocol.Resignation;
  * @param leader the current leader; empty while the node is not in contact with one
  * @param epoch the latest epoch whose leader has contacted the node
  * @param lastContactAt the time of the last message from the leader, or the node's start time
- * @param renewalsFailingSince the time since which the leader has been requesting a lease without holding one; empty if it
- *     holds one
+ * @param renewalsFailingSince the time since which the leader has been requesting a lease without holding one; empty if
+ *     it holds one
  * @param resignation the latest known resignation
  * @param resignationAt the time at which that resignation arrived, or the node's start time
  */

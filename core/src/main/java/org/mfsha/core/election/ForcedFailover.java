@@ -61,8 +61,8 @@ final class ForcedFailover extends Role {
             return Optional.of("this node is not a hot standby and cannot serve now");
         }
         if (state.backoff.ineligible().isEmpty()) {
-            return Optional.of(
-                    "no problem was found with this node's metadata: it takes over automatically once a quorum is reachable");
+            return Optional.of("no problem was found with this node's metadata: it takes "
+                    + "over automatically once a quorum is reachable");
         }
         Ineligible ineligible = state.backoff.ineligible().get();
         if (!ineligible.canBeForced()) {

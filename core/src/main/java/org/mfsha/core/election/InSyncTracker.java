@@ -162,8 +162,8 @@ final class InSyncTracker extends Role {
     }
 
     /**
-     * Returns whether the set must stay unchanged because the leader is suspended. Such a leader may be able to send but
-     * not to receive, and removing its standbys would prevent the takeover. It serves no clients, so they fall no
+     * Returns whether the set must stay unchanged because the leader is suspended. Such a leader may be able to send
+     * but not to receive, and removing its standbys would prevent the takeover. It serves no clients, so they fall no
      * further behind. The set still becomes asynchronous for a pause, and synchronous again afterwards.
      */
     private boolean isFrozen(LeaderState leadership) {

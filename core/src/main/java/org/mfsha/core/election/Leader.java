@@ -20,8 +20,8 @@ import org.mfsha.core.protocol.Resignation;
 
 /**
  * The leader role, from the election to the resignation. Renews the lease, ensures that mfsmaster serves only while the
- * lease is valid, and handles the failure of mfsmaster. Delegates to {@link Switchover}, {@link Failback}, {@link MembershipChange} and
- * {@link InSyncTracker}.
+ * lease is valid, and handles the failure of mfsmaster. Delegates to {@link Switchover}, {@link Failback},
+ * {@link MembershipChange} and {@link InSyncTracker}.
  */
 final class Leader extends Role {
     final Switchover switchover;
@@ -242,7 +242,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Sends the current epoch record to a node that missed it. This must not postpone the next renewal: a distant node denies many requests before the record arrives, and the lease would expire.
+     * Sends the current epoch record to a node that missed it. This must not postpone the next renewal: a distant node
+     * denies many requests before the record arrives, and the lease would expire.
      */
     private void resendAccept(NodeId voter) {
         LeaderState leadership = state.leadership.orElseThrow();

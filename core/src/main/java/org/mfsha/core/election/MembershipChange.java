@@ -36,8 +36,8 @@ final class MembershipChange extends Role {
                     "the cluster has no leader, and only a leader can change the membership"));
         }
         if (leadership.get().pauseState().isActive()) {
-            return Optional.of(
-                    "the cluster is paused, and a new node would not know that the leader may serve without lease renewals: resume the cluster first");
+            return Optional.of("the cluster is paused, and a new node would not know that the leader "
+                    + "may serve without lease renewals: resume the cluster first");
         }
         if (leadership.get().suspended()
                 || !(leadership.get().stage() instanceof Stage.Serving)

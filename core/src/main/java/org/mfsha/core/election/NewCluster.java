@@ -51,7 +51,10 @@ final class NewCluster extends Role {
         return remote < local || state.voter.voterState().isSuperseded();
     }
 
-    /** Fences a node of an earlier generation as soon as its agent is running, usually before it can be elected. A superseded node does the same for its peers, which may have missed its first notice. */
+    /**
+     * Fences a node of an earlier generation as soon as its agent is running, usually before it can be elected. A
+     * superseded node does the same for its peers, which may have missed its first notice.
+     */
     void onHeartbeatReceived(NodeId node) {
         boolean isOutsider = Generation.of(state.voter.promised()) > 0 && !context.members.isMember(node);
         if (isOutsider || state.voter.voterState().isSuperseded()) {

@@ -14,8 +14,8 @@ import org.mfsha.core.protocol.Pause;
  * @param serial the serial number of the pause update that the leader currently sends
  * @param requestedUntil the end of the requested pause, counted from the first time the request was sent; 0 if none is
  *     requested
- * @param extendedLeaseUntil the expiry of the extended lease, under which the leader may serve without renewals; 0 if there is
- *     none; never later than the requested end
+ * @param extendedLeaseUntil the expiry of the extended lease, under which the leader may serve without renewals; 0 if
+ *     there is none; never later than the requested end
  * @param confirmed the voters that have persisted the current update
  * @param deadline the time at which an unconfirmed request is cancelled
  * @param shortening whether the pause is ending and the guard has not yet confirmed its earlier deadline

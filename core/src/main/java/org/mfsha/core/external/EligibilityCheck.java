@@ -21,9 +21,9 @@ import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
  * Decides from the peers' replies whether this node's log makes it eligible to serve. The rules are those of the
- * internal election ({@link LogComparison}), applied after one history has been chosen. A network partition may have produced
- * two histories, and if neither has a leader left, the conflict is still unresolved. The longer history wins, not the
- * one with the later epoch, which may come from a host that was down for weeks and then briefly served alone.
+ * internal election ({@link LogComparison}), applied after one history has been chosen. A network partition may have
+ * produced two histories, and if neither has a leader left, the conflict is still unresolved. The longer history wins,
+ * not the one with the later epoch, which may come from a host that was down for weeks and then briefly served alone.
  */
 final class EligibilityCheck {
     private final ReplicaStatus localStatus;

@@ -109,7 +109,8 @@ public final class ExternalCoordinator implements ElectionStateMachine {
             case Event.Command _ ->
                 context.reply(
                         false,
-                        "an external failover manager chooses the leader (ELECTION = external): use it to move the virtual IP or to keep it in place");
+                        "an external failover manager chooses the leader (ELECTION = "
+                                + "external): use it to move the virtual IP or to keep it in place");
             case Event.MasterListening listening -> context.leader.onListening(listening);
             case Event.MasterFailed failed -> context.leader.onFailed(failed);
             case Event.MasterHangs hangs -> context.leader.onHangs(hangs);

@@ -14,8 +14,8 @@ sealed interface Stage {
     /**
      * The node has received a promote command. Ends when nothing blocks the promotion, or at the deadline.
      *
-     * @param readySince the ID of the first request that announced that this node is ready to serve; {@link #NOT_READY} if
-     *     it is not ready
+     * @param readySince the ID of the first request that announced that this node is ready to serve; {@link #NOT_READY}
+     *     if it is not ready
      * @param settledAt the time by which the failover manager has decided which node has the virtual IP
      * @param fetching the node from which entries are being fetched
      * @param fetchAt the earliest time for the next fetch

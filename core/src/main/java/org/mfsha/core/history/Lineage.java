@@ -6,8 +6,8 @@ import java.util.Optional;
 
 /**
  * A chain of epoch records, oldest first, in which each epoch continues the history of the previous one. Consecutive
- * epochs that result from epoch bumps share one <em>log</em>. Immutable. Only the latest {@value #MAX_RECORDS} records are
- * kept; a node that has missed more epochs starts from a new checkpoint.
+ * epochs that result from epoch bumps share one <em>log</em>. Immutable. Only the latest {@value #MAX_RECORDS} records
+ * are kept; a node that has missed more epochs starts from a new checkpoint.
  *
  * @param records the records, with strictly increasing epochs
  */

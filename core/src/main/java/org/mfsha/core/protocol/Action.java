@@ -110,7 +110,8 @@ public sealed interface Action {
     record Undrain(long epoch) implements Action {}
 
     /**
-     * Asks the runtime to return the leadership to a candidate with a higher priority, as if the operator had requested that switchover. There is no result.
+     * Asks the runtime to return the leadership to a candidate with a higher priority, as if the operator had requested
+     * that switchover. There is no result.
      */
     record FailBack(NodeId target) implements Action {}
 

@@ -21,7 +21,8 @@ public sealed interface Event {
     /**
      * The failback setting was loaded or has changed. Failback is disabled until the first such event.
      *
-     * @param delayNanos how long a candidate with a higher priority must be ready before the leader switches over to it; 0 disables failback
+     * @param delayNanos how long a candidate with a higher priority must be ready before the leader switches over to
+     *     it; 0 disables failback
      */
     record FailbackConfigured(long delayNanos) implements Event {}
 
@@ -53,7 +54,9 @@ public sealed interface Event {
      */
     record MasterFailed(long epoch, String reason) implements Event {}
 
-    /** The serving mfsmaster is not responding, and {@code StepDownPolicy} has given it up, or the cluster is paused. */
+    /**
+     * The serving mfsmaster is not responding, and {@code StepDownPolicy} has given it up, or the cluster is paused.
+     */
     record MasterHangs(long epoch, String reason) implements Event {}
 
     /** The serving mfsmaster is responding again. */
@@ -105,7 +108,10 @@ public sealed interface Event {
      * @param awaitReplay whether the leader keeps serving unless the target's mfsmaster has replayed all entries
      */
     record SwitchoverRequested(Optional<NodeId> target, boolean awaitReplay) implements Command {
-        /** Creates the request of a leader that cannot keep serving, for which the target only needs to have the entries. */
+        /**
+         * Creates the request of a leader that cannot keep serving, for which the target only needs to have the
+         * entries.
+         */
         public SwitchoverRequested(Optional<NodeId> target) {
             this(target, false);
         }
@@ -130,7 +136,8 @@ public sealed interface Event {
      *
      * @param address this node's address in the new membership
      * @param reachable the replica status of each other member that is running
-     * @param confirmed the log position at which the operator has agreed to continue; empty to only check that the request would be accepted
+     * @param confirmed the log position at which the operator has agreed to continue; empty to only check that the
+     *     request would be accepted
      */
     record NewClusterRequested(String address, Map<NodeId, ReplicaStatus> reachable, Optional<Position> confirmed)
             implements Command {

@@ -181,7 +181,8 @@ public sealed interface Message {
     record PauseEnded(long epoch, long serial) implements Message {}
 
     /**
-     * Notifies a node that a new cluster was forced. A node with state from an earlier generation must never vote or serve again; any other node ignores the message.
+     * Notifies a node that a new cluster was forced. A node with state from an earlier generation must never vote or
+     * serve again; any other node ignores the message.
      *
      * @param epoch an epoch of the new cluster
      */

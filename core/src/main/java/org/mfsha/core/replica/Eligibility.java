@@ -23,7 +23,9 @@ public final class Eligibility {
         PREFERENCE
     }
 
-    /** Why a node does not take over, most important first. The names are published in the status, and must not change. */
+    /**
+     * Why a node does not take over, most important first. The names are published in the status, and must not change.
+     */
     public enum Reason {
         MAINTENANCE(Kind.OPERATOR),
         NO_REPLICA(Kind.UNABLE),

@@ -102,7 +102,9 @@ public final class ReplicaCoordinator {
         preparing = Optional.empty();
     }
 
-    /** Records that a {@link Step.PrepareLog} has ended without effect, because the local data has changed meanwhile. */
+    /**
+     * Records that a {@link Step.PrepareLog} has ended without effect, because the local data has changed meanwhile.
+     */
     public void onLogAbandoned() {
         preparing = Optional.empty();
     }
@@ -216,7 +218,8 @@ public final class ReplicaCoordinator {
     private Step followUnmanagedMaster(LocalData.Standby standby, ReplicaInputs inputs) {
         if (inputs.hasUnfollowedUnmanagedMaster()) {
             return new Step.Discard(
-                    "an unmanaged mfsmaster is serving on this host, and the standby does not have its changelog entries",
+                    "an unmanaged mfsmaster is serving on this host, and the "
+                            + "standby does not have its changelog entries",
                     true);
         }
         if (!inputs.isFromUnmanagedMaster()) {

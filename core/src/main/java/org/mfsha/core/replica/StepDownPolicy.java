@@ -11,7 +11,8 @@ import java.util.Set;
  * clock. Pure and not thread-safe.
  *
  * <p>A master is given up only if that can shorten the outage. Each automatic switchover doubles the time before this
- * node starts the next one for that cause, so lasting faults on several nodes cause only a logarithmic number of switchovers.
+ * node starts the next one for that cause, so lasting faults on several nodes cause only a logarithmic number of
+ * switchovers.
  */
 public final class StepDownPolicy {
     private static final long SECOND = 1_000_000_000;
@@ -118,8 +119,9 @@ public final class StepDownPolicy {
     }
 
     /**
-     * Decides about a leader that serves, but worse than a standby would. Reported about once a second while that lasts.
-     * {@link Decision.SwitchOver} counts as an attempt, even if it is cancelled, because each one blocks the clients.
+     * Decides about a leader that serves, but worse than a standby would. Reported about once a second while that
+     * lasts. {@link Decision.SwitchOver} counts as an attempt, even if it is cancelled, because each one blocks the
+     * clients.
      *
      * @param lastedNanos the time since the first report of this condition
      * @param hasSuccessor whether a switchover would be accepted now

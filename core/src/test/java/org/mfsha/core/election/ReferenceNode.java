@@ -7,7 +7,10 @@ import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
 
-/** A node whose state is not normalized, used as the reference that {@link NormalizedState} is compared with. Not thread-safe. */
+/**
+ * A node whose state is not normalized, used as the reference that {@link NormalizedState} is compared with. Not
+ * thread-safe.
+ */
 public final class ReferenceNode {
     private final NodeSettings settings;
     private final NodeState state;

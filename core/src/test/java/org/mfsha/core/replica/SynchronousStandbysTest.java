@@ -73,7 +73,9 @@ final class SynchronousStandbysTest {
         assertThat(sync.synchronous()).isEmpty();
     }
 
-    /** Runs a busy leader for a time, and returns for how long it has held replies and for how long it had no standby. */
+    /**
+     * Runs a busy leader for a time, and returns for how long it has held replies and for how long it had no standby.
+     */
     private static long[] run(SynchronousStandbys sync, long from, long duration, boolean standbyWorks) {
         long[] heldAndUnprotected = new long[2];
         for (long now = from; now < from + duration; now += 50) {

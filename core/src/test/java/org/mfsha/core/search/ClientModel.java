@@ -10,8 +10,8 @@ import org.mfsha.core.protocol.Event;
 
 /**
  * Models which entries are acknowledged to clients, and which standbys must have them first. The model covers any
- * runtime that obeys the contract of {@link Event.SyncStandbysChanged}: it releases replies as early as that contract allows,
- * which maximizes what can be lost.
+ * runtime that obeys the contract of {@link Event.SyncStandbysChanged}: it releases replies as early as that contract
+ * allows, which maximizes what can be lost.
  */
 final class ClientModel {
     private static final SyncState NONE = new SyncState(0, 0, Optional.empty());
@@ -32,8 +32,8 @@ final class ClientModel {
      *
      * @param standbys the standbys that must have an entry before it is acknowledged to clients
      * @param agreed the synchronous standbys that a quorum knows of
-     * @param pending during a removal, the standbys that remain once a quorum knows the new set; all replies are blocked
-     *     until then
+     * @param pending during a removal, the standbys that remain once a quorum knows the new set; all replies are
+     *     blocked until then
      */
     private record SyncState(int standbys, int agreed, Optional<Integer> pending) {
         private boolean isGuaranteed() {

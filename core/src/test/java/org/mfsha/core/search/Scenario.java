@@ -21,10 +21,10 @@ import org.mfsha.core.election.NormalizedState.NodeSettings;
  *     is then unlimited
  * @param maxEpoch the highest epoch that a node may campaign for
  * @param timing the timeouts, in multiples of {@link Flaw#ONE_UNIT}
- * @param anyOrder whether the messages of one time unit may arrive in any order and between any two events; otherwise each
- *     node's turn, including all replies, completes before the next turn starts, unless a message is delayed
- * @param fromFirstStart whether the search starts with three new nodes; otherwise it starts with a as the leader of epoch
- *     1
+ * @param anyOrder whether the messages of one time unit may arrive in any order and between any two events; otherwise
+ *     each node's turn, including all replies, completes before the next turn starts, unless a message is delayed
+ * @param fromFirstStart whether the search starts with three new nodes; otherwise it starts with a as the leader of
+ *     epoch 1
  */
 record Scenario(
         int candidates,

@@ -36,8 +36,8 @@ final class Search {
      *     states or at a violation
      * @param steps the number of transitions
      * @param depth the number of transitions to the most distant state
-     * @param prunedSteps the number of transitions not followed because a node campaigns for an epoch above the scenario's
-     *     maximum
+     * @param prunedSteps the number of transitions not followed because a node campaigns for an epoch above the
+     *     scenario's maximum
      * @param coverage for each coverage goal, the number of states that reach it
      * @param violation a shortest counterexample, if a safety property is violated
      */
@@ -53,7 +53,8 @@ final class Search {
             Optional<Counterexample> violation) {
         @Override
         public String toString() {
-            return "%,d states%s, %,d steps, depth %d, %.1f steps per state, %,d steps pruned at the maximum epoch; %.1f s, %,d states/s; %s%n  %s"
+            return ("%,d states%s, %,d steps, depth %d, %.1f steps per state, %,d steps "
+                            + "pruned at the maximum epoch; %.1f s, %,d states/s; %s%n  %s")
                     .formatted(
                             states,
                             complete ? ", complete" : ", incomplete",

@@ -51,7 +51,10 @@ final class FailoverManagerHooks {
         });
     }
 
-    /** Waits for the outcome of a promotion in the same way as the agent's promote operation ({@code FailoverManagerOperations}). */
+    /**
+     * Waits for the outcome of a promotion in the same way as the agent's promote operation
+     * ({@code FailoverManagerOperations}).
+     */
     private void await(long deadline, Consumer<Boolean> whenDone) {
         time.schedule(POLL_INTERVAL, () -> {
             boolean serves = node.view().filter(FailoverManagerHooks::serves).isPresent();

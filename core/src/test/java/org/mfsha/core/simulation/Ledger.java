@@ -8,8 +8,8 @@ import java.util.List;
  * survive.
  *
  * <p>mfsmaster replies to a client before it sends the entry to any other node (see S6 in
- * docs/reference/guarantees.md). The durability of an entry therefore depends on which standbys were replicating when it was
- * acknowledged.
+ * docs/reference/guarantees.md). The durability of an entry therefore depends on which standbys were replicating when
+ * it was acknowledged.
  */
 final class Ledger {
     /** A standby that lacks an entry older than this does not count as replicating. */

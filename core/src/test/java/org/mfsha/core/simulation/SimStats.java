@@ -126,7 +126,8 @@ final class SimStats {
         double minutes = virtualNanos / 60e9;
         return String.format(
                 java.util.Locale.ROOT,
-                "%d seeds, %d events, %.0f minutes of virtual time, %.1f takeovers per minute, slowest convergence at %.0f%% of its bound",
+                "%d seeds, %d events, %.0f minutes of virtual time, %.1f takeovers "
+                        + "per minute, slowest convergence at %.0f%% of its bound",
                 runs,
                 events,
                 minutes,

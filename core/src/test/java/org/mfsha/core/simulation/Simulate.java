@@ -20,8 +20,8 @@ final class Simulate {
      */
     public static void main(String[] args) throws InterruptedException {
         if (args.length != 3 || !(args[1].equals("seconds") || args[1].equals("seed"))) {
-            System.err.println(
-                    "usage: make simulate [ELECTION=internal | external | changing | synchronous] [SECONDS=N | SEED=N]");
+            System.err.println("usage: make simulate [ELECTION=internal | external | "
+                    + "changing | synchronous] [SECONDS=N | SEED=N]");
             System.exit(2);
         }
         var kind = ElectionModel.Kind.valueOf(args[0].toUpperCase(Locale.ROOT));

@@ -119,7 +119,10 @@ public final class Bench implements Callable<Integer> {
         return planner.next((double) timeLeft().minus(RESERVE).toSeconds());
     }
 
-    /** Runs trials until none fits, and returns whether all had a result. Each cell gets its own process, as does a repetition. */
+    /**
+     * Runs trials until none fits, and returns whether all had a result. Each cell gets its own process, as does a
+     * repetition.
+     */
     private boolean measure(Planner planner, Origin origin) throws IOException, InterruptedException {
         boolean passed = true;
         for (Optional<Planner.Next> next = next(planner); next.isPresent(); next = next(planner)) {

@@ -11,7 +11,10 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.bench.Trial.Tool;
 
-/** Lists all cells, most important first. A new cell needs a line here; a new kind also needs a method of {@link TrialRunner}. */
+/**
+ * Lists all cells, most important first. A new cell needs a line here; a new kind also needs a method of
+ * {@link TrialRunner}.
+ */
 final class Cells {
     private static final int TRIALS = 5;
     private static final long MILLION = 1_000_000;

@@ -120,7 +120,9 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
                 .orElseThrow();
     }
 
-    /** A sparse file that stays open. It is written from the end of each chunk, so that the chunks have their full size. */
+    /**
+     * A sparse file that stays open. It is written from the end of each chunk, so that the chunks have their full size.
+     */
     private static final class Image {
         private final String name;
         private final FileChannel channel;

@@ -43,7 +43,9 @@ final class Planner {
         requestedSeries = renew ? seriesToRenew() : 0;
     }
 
-    /** All cells of one request get the same series number. This shows which of them the request has not reached yet. */
+    /**
+     * All cells of one request get the same series number. This shows which of them the request has not reached yet.
+     */
     private int seriesToRenew() {
         int top = selected.stream().mapToInt(this::newestSeries).max().orElse(0);
         List<TrialRecord> newest =

@@ -22,9 +22,9 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 
 /**
- * Runs {@link RecoveryTrial}s one after another. Consecutive trials of mfsha at one size share a cluster, as long as it recovers
- * and has enough untouched files. The other tools get a new cluster for each trial, because their failed master does not rejoin
- * without an operator. Not thread-safe.
+ * Runs {@link RecoveryTrial}s one after another. Consecutive trials of mfsha at one size share a cluster, as long as it
+ * recovers and has enough untouched files. The other tools get a new cluster for each trial, because their failed
+ * master does not rejoin without an operator. Not thread-safe.
  */
 final class RecoverySeries implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
@@ -115,9 +115,9 @@ final class RecoverySeries implements AutoCloseable {
     }
 
     /**
-     * Makes the chunkservers leave the CPUs to the master and the clients, as they do on hosts of their own. Even an idle one
-     * wakes up every millisecond (hddspacemgr.c, 4.59.2). Timer slack delays timeouts, but not the reaction to a packet
-     * (prctl(2)).
+     * Makes the chunkservers leave the CPUs to the master and the clients, as they do on hosts of their own. Even an
+     * idle one wakes up every millisecond (hddspacemgr.c, 4.59.2). Timer slack delays timeouts, but not the reaction to
+     * a packet (prctl(2)).
      */
     private static void yieldCpus(Lab lab) throws IOException, InterruptedException {
         for (Host host : lab.hosts(HostKind.CHUNKSERVER)) {

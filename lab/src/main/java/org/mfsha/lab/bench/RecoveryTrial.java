@@ -39,8 +39,9 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
     private static final int SECOND_MILLIS = 1000;
 
     /**
-     * Returns the offset of a run's fault within the wall-clock second. Chunkservers reconnect on whole seconds (masterconn.c,
-     * 4.59.2), so the result depends on it. Five consecutive runs are 200 ms apart, and ten are 100 ms apart.
+     * Returns the offset of a run's fault within the wall-clock second. Chunkservers reconnect on whole seconds
+     * (masterconn.c, 4.59.2), so the result depends on it. Five consecutive runs are 200 ms apart, and ten are 100 ms
+     * apart.
      */
     static int phaseMillis(int run) {
         return ((run - 1) * 400 + (run - 1) / 5 * 100) % SECOND_MILLIS;

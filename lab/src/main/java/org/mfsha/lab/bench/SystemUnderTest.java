@@ -32,8 +32,8 @@ interface SystemUnderTest {
     record TakeoverTimes(double listeningMillis, Map<String, Long> phaseMicros) {}
 
     /**
-     * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a colour in
-     * scripts/bench-report.
+     * Creates the lab for a tool without starting it. A new tool needs a line here, a constant in {@link Tool}, and a
+     * colour in scripts/bench-report.
      *
      * @param spec two candidates and a witness; the witness is removed for tools that have no use for it
      */

@@ -91,7 +91,9 @@ final class TrialProcess {
         }
     }
 
-    /** Removes the processes, labs and incomplete metadata of earlier trials. The caller must hold the benchmark's lock. */
+    /**
+     * Removes the processes, labs and incomplete metadata of earlier trials. The caller must hold the benchmark's lock.
+     */
     static void removeRemains(Path work) throws IOException, InterruptedException {
         String generating = work.resolve("metadata").resolve("generating-").toString();
         ProcessHandle.allProcesses()

@@ -28,8 +28,9 @@ import picocli.CommandLine.Command;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * Measures the trials that {@link TrialProcess} requests. Reads one line {@code CELL TRIAL} for each, and answers with a
- * {@link Result} as one line of JSON. Exits at the end of its input, even during a trial; shutdown hooks then remove the labs.
+ * Measures the trials that {@link TrialProcess} requests. Reads one line {@code CELL TRIAL} for each, and answers with
+ * a {@link Result} as one line of JSON. Exits at the end of its input, even during a trial; shutdown hooks then remove
+ * the labs.
  */
 @Command(name = "trials")
 public final class TrialRunner extends Experiment {

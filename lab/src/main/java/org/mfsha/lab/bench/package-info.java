@@ -5,12 +5,12 @@
  * trial from these records alone. {@code Bench} is the command; it enforces the time limit by measuring in a separate
  * process, {@code TrialRunner}. {@code scripts/bench-report} generates the documents from the files.
  *
- * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an open-loop
- * load on cold files. {@code OverheadTrial} and {@code Sizes} measure the resources that mfsha needs.
+ * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
+ * open-loop load on cold files. {@code OverheadTrial} and {@code Sizes} measure the resources that mfsha needs.
  *
- * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure it.
- * {@code MfshaSystem} runs two candidates and a witness. {@code ScriptedSystem} is the traditional setup; its scripts are resources in
- * this package.
+ * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure
+ * it. {@code MfshaSystem} runs two candidates and a witness. {@code ScriptedSystem} is the traditional setup; its
+ * scripts are resources in this package.
  *
  * <p>In the traditional setup with ucarp (called "how-to"), the up script adds the virtual IP and starts the restore in
  * the background. The restore waits 3 s for the election to settle, moves leftover files out of the data directory,

@@ -34,8 +34,8 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "lab",
-        description =
-                "Runs complete MooseFS clusters on this machine, with a network namespace for each host. Requires root.",
+        description = "Runs complete MooseFS clusters on this machine, with a "
+                + "network namespace for each host. Requires root.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
@@ -127,9 +127,9 @@ public final class LabCommand implements Callable<Integer> {
                             names = "--files",
                             paramLabel = "N",
                             defaultValue = "0",
-                            description =
-                                    "generate N files of one chunk each; the chunkservers register two copies of every chunk,"
-                                            + " but only a sample of the files can be read and written")
+                            description = "generate N files of one chunk each; the "
+                                    + "chunkservers register two copies of every chunk,"
+                                    + " but only a sample of the files can be read and written")
                     long files,
             @Option(
                             names = "--bare",
@@ -152,8 +152,8 @@ public final class LabCommand implements Callable<Integer> {
                             names = "--moosefs",
                             paramLabel = "[HOST=]VERSION",
                             defaultValue = "",
-                            description =
-                                    "MooseFS version for all hosts or for one host: --moosefs 4.59 --moosefs m2=3 (see scripts/moosefs)")
+                            description = "MooseFS version for all hosts or for one host: --moosefs "
+                                    + "4.59 --moosefs m2=3 (see scripts/moosefs)")
                     List<String> versions)
             throws IOException, InterruptedException {
         LabSpec labSpec = LabSpec.named(name)
@@ -175,7 +175,8 @@ public final class LabCommand implements Callable<Integer> {
         if (files > 0) {
             long interval = labSpec.installation().sampleInterval();
             out().printf(
-                            "Read and write only files whose number is a multiple of %d, such as %s. The others have no data on disk.%n",
+                            "Read and write only files whose number is a multiple of %d, "
+                                    + "such as %s. The others have no data on disk.%n",
                             interval, Installation.path(interval));
         }
     }

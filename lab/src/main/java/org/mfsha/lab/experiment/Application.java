@@ -22,8 +22,8 @@ import org.mfsha.lab.system.HostProcess;
 
 /**
  * Runs one application of {@code make apps} on a lab's clients. The commands are in the resource {@code apps/NAME.sh};
- * {@code apps/driver.sh} describes the phases and the files through which they report. The processes run in the clients' network
- * namespaces, so removing the lab kills them. Not thread-safe.
+ * {@code apps/driver.sh} describes the phases and the files through which they report. The processes run in the
+ * clients' network namespaces, so removing the lab kills them. Not thread-safe.
  */
 final class Application {
     /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
@@ -144,7 +144,8 @@ final class Application {
     }
 
     /**
-     * Waits until each worker has both started and completed a successful step since {@link #steps} returned these numbers.
+     * Waits until each worker has both started and completed a successful step since {@link #steps} returned these
+     * numbers.
      *
      * @throws LabException if a worker has exited
      */

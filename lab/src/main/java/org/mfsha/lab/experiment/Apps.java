@@ -22,8 +22,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code make apps}: runs real applications through repeated takeovers and verifies their data. The exit status is 0
- * only if every application made progress after every takeover, reported no error and passed its verification.
+ * Implements {@code make apps}: runs real applications through repeated takeovers and verifies their data. The exit
+ * status is 0 only if every application made progress after every takeover, reported no error and passed its
+ * verification.
  */
 @Command(
         name = "apps",

@@ -32,8 +32,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "chaos",
         mixinStandardHelpOptions = true,
-        description =
-                "Injects random faults, generated from a seed, into a lab cluster under load and checks the invariants. Needs root.")
+        description = "Injects random faults, generated from a seed, into a lab cluster "
+                + "under load and checks the invariants. Needs root.")
 public final class Chaos extends Experiment {
     private static final int ROUNDS_PER_MINUTE = 20;
 

@@ -194,8 +194,8 @@ public final class Demo extends Experiment {
     }
 
     /**
-     * The data load can keep one write open for over a minute, and the proxy stays until that write ends. The pause for the
-     * verification ends it.
+     * The data load can keep one write open for over a minute, and the proxy stays until that write ends. The pause for
+     * the verification ends it.
      */
     private void awaitHandoverUnderLoad(Lab lab) throws IOException, InterruptedException {
         try {
@@ -251,13 +251,15 @@ public final class Demo extends Experiment {
                 "   %d of %d chunks that were written to cold files have both copies.",
                 result.number("cold_chunks_with_all_copies"), result.number("cold_chunks_written"));
         print(
-                "   %d operations were acknowledged. The workloads saw %d errors, including those from retried requests.",
+                "   %d operations were acknowledged. The workloads saw %d "
+                        + "errors, including those from retried requests.",
                 result.number("acknowledged"), result.number("errors"));
         if (result.number("missing") == 0) {
             print("   Verification passed: all operations acknowledged so far are present, with the correct content.");
         } else {
             print(
-                    "   Verification: %d acknowledged operations were lost; %d of these losses violate mfsha's guarantees.",
+                    "   Verification: %d acknowledged operations were lost; %d "
+                            + "of these losses violate mfsha's guarantees.",
                     result.number("missing"), result.number("missing_without_excuse"));
         }
         result.violations().stream().limit(MAX_VIOLATIONS_SHOWN).forEach(violation -> print("   %s", violation));

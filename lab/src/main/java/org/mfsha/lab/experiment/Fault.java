@@ -95,7 +95,9 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
                 topology -> topology.lab().powerOn(topology.name(role)));
     }
 
-    /** Waits until the former standby reports an active recovery and a hot standby, so that it can be replaced in turn. */
+    /**
+     * Waits until the former standby reports an active recovery and a hot standby, so that it can be replaced in turn.
+     */
     static Fault awaitRecovery() {
         return new Fault(
                 "STANDBY reports an active recovery",

@@ -33,8 +33,8 @@ final class InvariantChecker {
      * holder, and applications get no errors.
      *
      * @param faultNanos the time of the fault ({@link System#nanoTime()})
-     * @param permittedLoss tests whether a loss is permitted. If any loss is, errors that are typical of a lost inode are
-     *     permitted too
+     * @param permittedLoss tests whether a loss is permitted. If any loss is, errors that are typical of a lost inode
+     *     are permitted too
      */
     static List<Violation> checkGuarantees(
             long faultNanos,

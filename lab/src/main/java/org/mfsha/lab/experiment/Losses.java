@@ -29,10 +29,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Runs a trial of the {@code losses-*} benchmark cells: counts the acknowledged operations that are lost in a long series of faults under
- * full load. If only a process is killed, none may be lost. If a host is lost, its last operations may be lost, and the
- * experiment measures the length of that window. The cluster is replaced periodically to keep the metadata, the
- * changelogs and the workload's record of acknowledged operations small.
+ * Runs a trial of the {@code losses-*} benchmark cells: counts the acknowledged operations that are lost in a long
+ * series of faults under full load. If only a process is killed, none may be lost. If a host is lost, its last
+ * operations may be lost, and the experiment measures the length of that window. The cluster is replaced periodically
+ * to keep the metadata, the changelogs and the workload's record of acknowledged operations small.
  */
 @Command(
         name = "losses",

@@ -63,7 +63,8 @@ record Observation(
      *
      * @param leader the leader after the round
      * @param takeovers the round's takeovers in which the new leader started serving
-     * @param leaders the leader before the round and all later leaders in epoch order, including those that never served
+     * @param leaders the leader before the round and all later leaders in epoch order, including those that never
+     *     served
      * @param lastListeningNanos when the mfsmaster of the last takeover started listening, or 0 if there was no
      *     takeover
      * @param lostPaths the paths, relative to the mount point, that rejoining hosts reported as lost in these takeovers

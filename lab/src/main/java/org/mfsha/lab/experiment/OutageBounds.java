@@ -8,8 +8,8 @@ import org.mfsha.lab.experiment.Topology.Role;
 
 /**
  * Computes upper bounds on how long applications may stall in a round of faults. The bounds follow from the default
- * timing of the agents (docs/reference/manual.md) and of MooseFS's clients. Each is the sum of the delays that the round's
- * faults can cause, plus slack for a machine that runs the whole cluster on two CPUs.
+ * timing of the agents (docs/reference/manual.md) and of MooseFS's clients. Each is the sum of the delays that the
+ * round's faults can cause, plus slack for a machine that runs the whole cluster on two CPUs.
  */
 final class OutageBounds {
     private static final long DETECTION_MILLIS = 500;
@@ -48,8 +48,9 @@ final class OutageBounds {
     static final long CHUNK_LOCK_MILLIS = 150_000;
 
     /**
-     * After a chunkserver has reconnected, plain MooseFS 4 does not wake the second writer of a chunk, whose request then
-     * waits for this time (docs/reference/moosefs-defects.md). Only after a takeover does the recovery proxy prevent that.
+     * After a chunkserver has reconnected, plain MooseFS 4 does not wake the second writer of a chunk, whose request
+     * then waits for this time (docs/reference/moosefs-defects.md). Only after a takeover does the recovery proxy
+     * prevent that.
      */
     static final long MISSED_WAKE_UP_MILLIS = 30_000;
 
@@ -65,7 +66,10 @@ final class OutageBounds {
      */
     static final long LOST_WRITE_END_MILLIS = 20_000;
 
-    /** Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals (keepalived.conf.example). */
+    /**
+     * Added per takeover with keepalived: two failed checks, 1 s apart, and up to four advertisement intervals
+     * (keepalived.conf.example).
+     */
     static final long KEEPALIVED_MILLIS = 2000 + 4000;
 
     /** The start of an agent on the lab's machine, and two seconds to join the leader. */

@@ -103,8 +103,8 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                 name,
                 COUNT_COLUMNS.stream().map(metric -> metrics.getOrDefault(metric, "-")),
                 TIME_COLUMNS.stream().map(metric -> metrics.getOrDefault(metric, "-")))));
-        return table
-                + "Times: median / 95th percentile / maximum. missing_age: how long before the fault a lost operation was acknowledged.";
+        return table + "Times: median / 95th percentile / maximum. missing_age: how long "
+                + "before the fault a lost operation was acknowledged.";
     }
 
     private static String row(String name, Stream<?> counts, Stream<?> times) {

@@ -15,11 +15,11 @@
  * for a steady state ({@code Topology}), injects a round of faults, waits for a steady state again, and collects the
  * workload's results, the packet capture and the agents' history ({@code Observer}, {@code Observation}).
  *
- * <p>{@code InvariantChecker} checks the invariants and reports each {@code Violation}. In all experiments, no acknowledged
- * operation may be lost, except where the fault permits it, and no application may get an error. A chaos run also
- * checks that a lock held by a live client is not granted to another client, that two nodes never serve at the same
- * time, that service resumes within {@code OutageBounds}, and that there is a leader with a hot standby after each round.
- * Each round produces a {@code RoundResult}. {@code Summary} aggregates the results and is written to
+ * <p>{@code InvariantChecker} checks the invariants and reports each {@code Violation}. In all experiments, no
+ * acknowledged operation may be lost, except where the fault permits it, and no application may get an error. A chaos
+ * run also checks that a lock held by a live client is not granted to another client, that two nodes never serve at the
+ * same time, that service resumes within {@code OutageBounds}, and that there is a leader with a hot standby after each
+ * round. Each round produces a {@code RoundResult}. {@code Summary} aggregates the results and is written to
  * {@code summary.json}.
  */
 package org.mfsha.lab.experiment;

@@ -7,7 +7,8 @@ import java.util.Map;
  * Counts the results of checking files that were written with {@code O_APPEND}. Each line is counted once.
  *
  * @param acknowledged acknowledged lines that were checked
- * @param lost acknowledged lines that are absent, for either reason: overwritten, or replaced by a hole or the end of the file
+ * @param lost acknowledged lines that are absent, for either reason: overwritten, or replaced by a hole or the end of
+ *     the file
  * @param overwritten those of the lost lines whose position is occupied by another line
  * @param torn acknowledged lines of which only the beginning is intact
  * @param duplicated lines that were written once and occur more than once

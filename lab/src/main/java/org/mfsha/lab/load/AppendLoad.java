@@ -28,11 +28,12 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Appends lines to files opened with {@code O_APPEND}, and checks them through a new mount. For each {@link Style} there is one
- * file with a single writer and one file with a writer on each of two mounts.
+ * Appends lines to files opened with {@code O_APPEND}, and checks them through a new mount. For each {@link Style}
+ * there is one file with a single writer and one file with a writer on each of two mounts.
  *
- * <p>A line is <em>acknowledged</em> when its write(2) has returned and a later fsync(2) or close(2) of the same descriptor has
- * succeeded, with no error in between. An acknowledged line must occur exactly once, intact. Any other line may be absent.
+ * <p>A line is <em>acknowledged</em> when its write(2) has returned and a later fsync(2) or close(2) of the same
+ * descriptor has succeeded, with no error in between. An acknowledged line must occur exactly once, intact. Any other
+ * line may be absent.
  */
 final class AppendLoad extends Load {
     private static final Duration INTERVAL = Duration.ofMillis(20);
@@ -82,9 +83,10 @@ final class AppendLoad extends Load {
     }
 
     /**
-     * Waits until new chunks get both copies, which takes a second after the chunkservers have connected. When mfsmaster unlocks
-     * a chunk that lacks a copy, it does not resume the requests that wait for it ({@code chunk_unlock} in chunks.c, 4.59.2), and
-     * the second writer of a shared file stalls for 30 s without any fault.
+     * Waits until new chunks get both copies, which takes a second after the chunkservers have connected. When
+     * mfsmaster unlocks a chunk that lacks a copy, it does not resume the requests that wait for it
+     * ({@code chunk_unlock} in chunks.c, 4.59.2), and the second writer of a shared file stalls for 30 s without any
+     * fault.
      */
     private void awaitTwoCopies(Path probe) throws IOException, InterruptedException {
         Host client = lab.host("client1");
@@ -119,8 +121,8 @@ final class AppendLoad extends Load {
     }
 
     /**
-     * Closes the descriptors, reads the files through a new mount and returns the defects not reported before. The writers must
-     * be paused. A file with an operation in progress is skipped.
+     * Closes the descriptors, reads the files through a new mount and returns the defects not reported before. The
+     * writers must be paused. A file with an operation in progress is skipped.
      */
     List<Anomaly> check() throws IOException, InterruptedException {
         Set<String> busy = ledger().inFlight().stream().map(FileOperation::path).collect(Collectors.toSet());

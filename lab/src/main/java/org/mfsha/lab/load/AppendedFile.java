@@ -18,9 +18,10 @@ import java.util.regex.Pattern;
 /**
  * Records the lines appended to one file and compares them with the file's content. Does no I/O. Thread-safe.
  *
- * <p>Lines have a fixed length that divides the page size. The kernel may split a write that crosses a page boundary into two
- * FUSE requests ({@code fuse_fill_write_pages}), and mfsmount reserves an offset for each request ({@code mfs_write} in
- * mfs_fuse.c, 4.59.2), so lines of other lengths can be torn by a second writer without any fault.
+ * <p>Lines have a fixed length that divides the page size. The kernel may split a write that crosses a page boundary
+ * into two FUSE requests ({@code fuse_fill_write_pages}), and mfsmount reserves an offset for each request
+ * ({@code mfs_write} in mfs_fuse.c, 4.59.2), so lines of other lengths can be torn by a second writer without any
+ * fault.
  */
 final class AppendedFile {
     static final int LINE_BYTES = 64;
@@ -92,7 +93,9 @@ final class AppendedFile {
         written.forEach(line -> line.acknowledgedNanos = OptionalLong.of(nanos));
     }
 
-    /** Compares the whole content of the file with the lines. No line may be acknowledged between reading and this call. */
+    /**
+     * Compares the whole content of the file with the lines. No line may be acknowledged between reading and this call.
+     */
     synchronized Report check(byte[] bytes) {
         Check check = new Check(new String(bytes, StandardCharsets.ISO_8859_1));
         check.findHoles();
@@ -168,7 +171,9 @@ final class AppendedFile {
             }
         }
 
-        /** The offset of an appended line is unknown, but it lies between the adjacent intact lines of the same writer. */
+        /**
+         * The offset of an appended line is unknown, but it lies between the adjacent intact lines of the same writer.
+         */
         private void addAbsent(Line line) {
             if (tornAt.containsKey(line)) {
                 torn++;

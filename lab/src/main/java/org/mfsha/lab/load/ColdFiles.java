@@ -9,8 +9,8 @@ import java.util.Random;
 import org.mfsha.lab.Installation;
 
 /**
- * Hands out each sample file of an installation once, in a fixed pseudo-random order, so that no cache can serve an operation on
- * it. Use one instance for the whole life of a lab. Thread-safe.
+ * Hands out each sample file of an installation once, in a fixed pseudo-random order, so that no cache can serve an
+ * operation on it. Use one instance for the whole life of a lab. Thread-safe.
  */
 public final class ColdFiles {
     private final Deque<Long> unused;

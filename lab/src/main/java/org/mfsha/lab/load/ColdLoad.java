@@ -24,10 +24,10 @@ import org.mfsha.lab.load.ColdOperation.Kind;
 /**
  * Runs an open-loop load on untouched files of a generated {@link Installation}.
  *
- * <p>Operations start at a fixed rate, each on its own thread and its own file, so a blocked operation delays no other one and
- * no cache hides the master. They are spread evenly over the mounts. The rate is ten operations of each {@link Kind} per
- * second, or one operation per mount and second if that is more. An operation is timed from the moment when it was
- * due, so a late start on an overloaded machine counts as waiting. One thread should control the load.
+ * <p>Operations start at a fixed rate, each on its own thread and its own file, so a blocked operation delays no other
+ * one and no cache hides the master. They are spread evenly over the mounts. The rate is ten operations of each
+ * {@link Kind} per second, or one operation per mount and second if that is more. An operation is timed from the moment
+ * when it was due, so a late start on an overloaded machine counts as waiting. One thread should control the load.
  */
 public final class ColdLoad implements AutoCloseable {
     private static final int MIN_ROUNDS_PER_SECOND = 10;

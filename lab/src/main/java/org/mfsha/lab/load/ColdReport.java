@@ -52,7 +52,10 @@ public record ColdReport(List<ColdOperation> operations) {
         return slowest;
     }
 
-    /** Returns the slowest operation that started in each second since a moment. Earlier ones count for the first second. */
+    /**
+     * Returns the slowest operation that started in each second since a moment. Earlier ones count for the first
+     * second.
+     */
     public List<Long> slowestMillisBySecond(long sinceNanos) {
         List<Long> slowest = new ArrayList<>();
         for (ColdOperation each : operations) {
@@ -78,8 +81,9 @@ public record ColdReport(List<ColdOperation> operations) {
     }
 
     /**
-     * Queries the master with {@code mfscheckfile} for the copies of every chunk that was written successfully. Call it after
-     * registration has finished. With more than two chunkservers, replication is disabled and repairs no missing copy.
+     * Queries the master with {@code mfscheckfile} for the copies of every chunk that was written successfully. Call it
+     * after registration has finished. With more than two chunkservers, replication is disabled and repairs no missing
+     * copy.
      *
      * @param client a host with a mount
      * @return the number of chunks by their number of copies; a file that is missing or has no chunk counts as 0 copies

@@ -24,7 +24,10 @@ public final class ErrnoNames {
 
     private ErrnoNames() {}
 
-    /** Returns the name, such as {@code EIO}, for a text that contains an exception's class and message; empty if it is not known. */
+    /**
+     * Returns the name, such as {@code EIO}, for a text that contains an exception's class and message; empty if it is
+     * not known.
+     */
     public static Optional<String> in(String error) {
         return ERRNO_BY_TEXT.entrySet().stream()
                 .filter(entry -> error.contains(entry.getKey()))

@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param cause the operation that produced this state
  * @param acknowledgedNanos when {@code cause} was acknowledged
  * @param pathOperation the operation that created or removed the path
- * @param pathAcknowledgedNanos when that operation was acknowledged. If it is lost, later writes to the file are lost as well
+ * @param pathAcknowledgedNanos when that operation was acknowledged. If it is lost, later writes to the file are lost
+ *     as well
  */
 record Expectation(
         boolean present,

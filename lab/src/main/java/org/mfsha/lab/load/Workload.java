@@ -28,8 +28,8 @@ public final class Workload implements AutoCloseable {
     private Workload() {}
 
     /**
-     * Starts only the metadata and data loads, each in a new directory. The benchmarks use this: their stall times must not
-     * include the waits of two mounts for one chunk lock.
+     * Starts only the metadata and data loads, each in a new directory. The benchmarks use this: their stall times must
+     * not include the waits of two mounts for one chunk lock.
      *
      * @param name of those directories; not used before on this file system
      */
@@ -48,7 +48,8 @@ public final class Workload implements AutoCloseable {
     }
 
     /**
-     * Starts the standard workload on client1 and client2: the metadata, data and append loads, each in a new directory.
+     * Starts the standard workload on client1 and client2: the metadata, data and append loads, each in a new
+     * directory.
      *
      * @param name of those directories; not used before on this file system
      * @param extraDelay additional pause of each thread after every iteration; zero for full load

@@ -92,7 +92,8 @@ final class MasterState {
     /**
      * A lock that the master has granted.
      *
-     * @param range empty for a flock, whose type is omitted: MooseFS does not log a conversion (docs/reference/moosefs-defects.md)
+     * @param range empty for a flock, whose type is omitted: MooseFS does not log a conversion
+     *     (docs/reference/moosefs-defects.md)
      */
     record Lock(String file, long session, long owner, String range) {}
 

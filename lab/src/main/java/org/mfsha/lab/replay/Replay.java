@@ -167,7 +167,10 @@ public final class Replay extends Experiment {
         }
     }
 
-    /** Waiting requests are granted and released again for a moment after a takeover, so only a lasting difference counts. */
+    /**
+     * Waiting requests are granted and released again for a moment after a takeover, so only a lasting difference
+     * counts.
+     */
     private void compareLocks(Lab lab, Set<MasterState.Lock> before) throws IOException, InterruptedException {
         try {
             Await.until(

@@ -41,8 +41,8 @@ public final class Mounts {
     }
 
     /**
-     * Detaches a mount, and fails its pending requests (Documentation/filesystems/fuse.rst). Otherwise a killed mfsmount
-     * never exits if it is invalidating a page that such a request has locked.
+     * Detaches a mount, and fails its pending requests (Documentation/filesystems/fuse.rst). Otherwise a killed
+     * mfsmount never exits if it is invalidating a page that such a request has locked.
      */
     public static void abort(Path mountPoint) throws IOException, InterruptedException {
         List<String> command = List.of("umount", "--force", "--lazy", mountPoint.toString());

@@ -55,7 +55,8 @@ public record NetworkNamespace(String name) {
         Commands.run(inside(List.of(
                 "sh",
                 "-c",
-                "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6; echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6;"
+                "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6; echo 1 "
+                        + ">/proc/sys/net/ipv6/conf/default/disable_ipv6;"
                         + " echo 0 >/proc/sys/net/ipv4/ip_nonlocal_bind")));
     }
 
@@ -74,7 +75,8 @@ public record NetworkNamespace(String name) {
     }
 
     /**
-     * Runs code on a new thread inside the namespace. A socket that it opens stays in the namespace and can be used by any thread.
+     * Runs code on a new thread inside the namespace. A socket that it opens stays in the namespace and can be used by
+     * any thread.
      *
      * @throws IOException if the code fails or does not return within a minute
      */
@@ -92,7 +94,10 @@ public record NetworkNamespace(String name) {
         }
     }
 
-    /** Returns whether a process is in this namespace. A process started with {@link #inside} enters it only after a moment. */
+    /**
+     * Returns whether a process is in this namespace. A process started with {@link #inside} enters it only after a
+     * moment.
+     */
     public boolean contains(long pid) throws IOException {
         return hasLink(pid, link());
     }

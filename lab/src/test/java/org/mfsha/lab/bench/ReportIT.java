@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code scripts/bench-report} with handwritten records, and checks the project's documents against their data. */
+/**
+ * Tests {@code scripts/bench-report} with handwritten records, and checks the project's documents against their data.
+ */
 class ReportIT {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root", ""));
     private static final String MFSHA = "mfsha-host-loss-10m";

@@ -9,7 +9,9 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.ProcFs;
 
-/** A cluster whose nodes are containers. Its network, chunkservers and clients are those of the shipped compose file. */
+/**
+ * A cluster whose nodes are containers. Its network, chunkservers and clients are those of the shipped compose file.
+ */
 abstract class ContainerCluster extends Deployment {
     final Engine engine;
     final String project;

@@ -167,9 +167,9 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
     }
 
     /**
-     * Forces the worst case of a pause: client 2 ignores the new leader's announcement and changes a directory after the
-     * takeover, and the old mfsmaster resumes before its guard and its agent. Returns when the change is acknowledged. It
-     * is a change of the mode through an open descriptor, because that takes a single request.
+     * Forces the worst case of a pause: client 2 ignores the new leader's announcement and changes a directory after
+     * the takeover, and the old mfsmaster resumes before its guard and its agent. Returns when the change is
+     * acknowledged. It is a change of the mode through an open descriptor, because that takes a single request.
      *
      * @param resumedSecond the process that resumes after mfsmaster, and must fence it without the third
      * @param check runs while only mfsmaster has resumed
@@ -218,8 +218,9 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
     }
 
     /**
-     * Delays the node's new guards until the result is closed. An agent that has killed an unresponsive guard starts another to remove
-     * the virtual IP. Until then, the kernel can retransmit the replies in the sockets of the killed mfsmaster.
+     * Delays the node's new guards until the result is closed. An agent that has killed an unresponsive guard starts
+     * another to remove the virtual IP. Until then, the kernel can retransmit the replies in the sockets of the killed
+     * mfsmaster.
      */
     private AutoCloseable delayGuardStarts(String node) throws IOException, InterruptedException {
         long guard = cluster.pids(node, "mfsha-guard").getFirst();

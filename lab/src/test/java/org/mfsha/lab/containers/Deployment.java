@@ -103,7 +103,9 @@ abstract class Deployment {
         return Await.value("a takeover from " + leader.node(), TIMEOUT, () -> successor.takeoverSince(leader.epoch()));
     }
 
-    /** Loses the leader's host. Its processes are only stopped at first, so that no engine reacts during the takeover. */
+    /**
+     * Loses the leader's host. Its processes are only stopped at first, so that no engine reacts during the takeover.
+     */
     final Takeover loseHost() throws Exception {
         List<Long> pids = processes(awaitSteadyState().node()).stream()
                 .map(HostProcess::pid)
@@ -122,8 +124,9 @@ abstract class Deployment {
     }
 
     /**
-     * Injects a fault into the leader under load, and repairs it when the clients work with the new leader. Asserts that
-     * the former leader becomes a standby, that no operation has failed, and that no acknowledged operation is lost.
+     * Injects a fault into the leader under load, and repairs it when the clients work with the new leader. Asserts
+     * that the former leader becomes a standby, that no operation has failed, and that no acknowledged operation is
+     * lost.
      *
      * @param afterFault runs immediately after the fault, when the measured time has started
      */

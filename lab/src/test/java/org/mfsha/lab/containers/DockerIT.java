@@ -122,7 +122,8 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
 
         Commands.Result result =
                 engine.attempt(("docker run --rm --cap-add NET_ADMIN --volume /run/meminfo:/proc/meminfo"
-                                + " --pid container:%1$s --network container:%1$s --volumes-from %1$s localhost/mfsha mfsha doctor")
+                                + " --pid container:%1$s --network container:%1$s "
+                                + "--volumes-from %1$s localhost/mfsha mfsha doctor")
                         .formatted(leader));
 
         assertThat(result.output()).contains("[memory-too-small]");

@@ -77,8 +77,8 @@ class FirstStartLabTest {
         AgentStatus after = cluster.awaitStatus(
                 healthy, "that it is the leader", status -> status.isLeader() && status.leaseRemainingMillis() > 0);
         assertThat(after.epoch())
-                .as(
-                        "epoch after at most one failed takeover and one successful takeover; stalls of the test machine can add more")
+                .as("epoch after at most one failed takeover and one successful "
+                        + "takeover; stalls of the test machine can add more")
                 .isBetween(before.epoch() + 1, before.epoch() + 4);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(healthy);
         cluster.awaitNotReady(healthy, blocked, "ports-in-use", "9421");
@@ -88,8 +88,8 @@ class FirstStartLabTest {
     }
 
     /**
-     * Starts an unrelated program that listens on the MooseFS client port of a host. The readiness probe briefly listens
-     * there too, and leaves closing connections behind.
+     * Starts an unrelated program that listens on the MooseFS client port of a host. The readiness probe briefly
+     * listens there too, and leaves closing connections behind.
      */
     private void occupyClientPort(String host) throws Exception {
         String program = "use IO::Socket::INET; alarm 20; my $s; select(undef, undef, undef, 0.05)"

@@ -50,8 +50,8 @@ class Ipv6LabTest extends SharedClusterTests {
         assertThat(cluster.on(
                                 standby,
                                 "nft",
-                                "add table ip fault; add chain ip fault in { type filter hook input priority 0; }; add rule ip fault in ip saddr "
-                                        + address + " drop")
+                                "add table ip fault; add chain ip fault in { type filter hook "
+                                        + "input priority 0; }; add rule ip fault in ip saddr " + address + " drop")
                         .exit())
                 .isZero();
         cluster.awaitProblem(standby, "link-failed", leader, address);

@@ -118,8 +118,8 @@ class LeaderFaultLabTest extends SharedClusterTests {
     }
 
     /**
-     * Drops all incoming or all outgoing packets of the leader's host, except on loopback, until {@link Cluster#restoreSteadyState}
-     * removes the table.
+     * Drops all incoming or all outgoing packets of the leader's host, except on loopback, until
+     * {@link Cluster#restoreSteadyState} removes the table.
      */
     private void dropPackets(String direction) throws IOException, InterruptedException {
         String rules = "add table ip fault; add chain ip fault cut { type filter hook " + direction

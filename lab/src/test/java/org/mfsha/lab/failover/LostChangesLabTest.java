@@ -151,8 +151,8 @@ class LostChangesLabTest {
     }
 
     /**
-     * Drops the packets that the host's mfsmaster sends to metaloggers and standbys. {@link Cluster#restoreSteadyState} would remove
-     * this rule.
+     * Drops the packets that the host's mfsmaster sends to metaloggers and standbys. {@link Cluster#restoreSteadyState}
+     * would remove this rule.
      */
     private void blockReplication(String host) throws IOException, InterruptedException {
         String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"

@@ -125,7 +125,8 @@ class OnlineAdoptionLabTest {
         Files.writeString(
                 program,
                 "#!/bin/sh\nif [ -e " + broken + " ]; then\n"
-                        + "    exec strace -D -o /dev/null -e trace=listen -e inject=listen:error=EADDRINUSE mfsmaster \"$@\"\n"
+                        + "    exec strace -D -o /dev/null -e trace=listen -e "
+                        + "inject=listen:error=EADDRINUSE mfsmaster \"$@\"\n"
                         + "fi\nexec mfsmaster \"$@\"\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -77,7 +77,8 @@ final class ReadinessLabTest extends SharedClusterTests {
                 List.of(
                         "bash",
                         "-c",
-                        "exec 8<$0 9<$0; flock -x 8 && flock -s -n 8 && flock -s 9 && flock -u 8 && touch $1; exec sleep 300",
+                        "exec 8<$0 9<$0; flock -x 8 && flock -s -n 8 && flock -s "
+                                + "9 && flock -u 8 && touch $1; exec sleep 300",
                         file.toString(),
                         locked.toString()),
                 directory.resolve("holder.log"));

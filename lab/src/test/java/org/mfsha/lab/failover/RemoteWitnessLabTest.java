@@ -36,7 +36,8 @@ class RemoteWitnessLabTest extends SharedClusterTests {
     }
 
     /**
-     * Inserts a slow link between a host and the network. The original interface of the host becomes the far end of that link.
+     * Inserts a slow link between a host and the network. The original interface of the host becomes the far end of
+     * that link.
      *
      * @param directory a temporary directory
      */

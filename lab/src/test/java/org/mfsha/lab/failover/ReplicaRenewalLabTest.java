@@ -33,8 +33,8 @@ class ReplicaRenewalLabTest {
     private Cluster cluster;
 
     /**
-     * Regression test for the renewal in {@code ReplicaCoordinator} and {@code StandbyController}: the old replica stays in
-     * use until the new one is loaded.
+     * Regression test for the renewal in {@code ReplicaCoordinator} and {@code StandbyController}: the old replica
+     * stays in use until the new one is loaded.
      */
     @Test
     void keepsOldReplicaLoadedUntilItIsRenewed() throws Exception {
@@ -124,8 +124,8 @@ class ReplicaRenewalLabTest {
                 Cluster.TIMEOUT,
                 () -> cluster.log(standby)
                         .substring(standbyOffset)
-                        .matches(
-                                "(?s).*to replace the current replica.*hot standby is loaded.*moved a replaced replica.*"));
+                        .matches("(?s).*to replace the current replica.*hot standby "
+                                + "is loaded.*moved a replaced replica.*"));
         workload.awaitProgress();
         return !cluster.log(leader).substring(leaderOffset).contains("synchronous replication is");
     }

@@ -60,7 +60,8 @@ class RoutingProtocolLabTest extends SharedClusterTests {
         startBird(
                 host.name(), host.namespace(), COMMON_CONFIG.formatted(host.address()) + """
                 protocol direct { ipv4; interface "lo"; }
-                protocol bgp { local as 65001; connect delay time 1; neighbor %s as 65000; bfd; ipv4 { import none; export all; }; }
+                protocol bgp { local as 65001; connect delay time 1; neighbor %s as 65000; bfd; ipv4 { import none; \
+                export all; }; }
                 """.formatted(Router.ADDRESS));
     }
 

@@ -64,8 +64,8 @@ class UpgradeLabTest {
                     .contains("[moosefs-upgrade]", "`mfsha switchover " + second);
 
             assertThat(cluster.mfsha(second, "verify").output())
-                    .as(
-                            "verification must be skipped, because different MooseFS versions save the same metadata differently")
+                    .as("verification must be skipped, because different MooseFS "
+                            + "versions save the same metadata differently")
                     .contains(first + " runs MooseFS " + oldVersion);
 
             cluster.expectIncident("cannot replay"); // The older mfsmaster follows a newer leader.

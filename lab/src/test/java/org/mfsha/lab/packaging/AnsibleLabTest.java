@@ -46,7 +46,8 @@ class AnsibleLabTest {
 
     /** Prints everything that the role could change on a host. */
     private static final String SNAPSHOT = """
-            find /etc/mfs /etc/systemd/system /var/cache/mfsha.deb /var/lib/dpkg/status -printf '%p %s %T@\\n' 2>&1 || true
+            find /etc/mfs /etc/systemd/system /var/cache/mfsha.deb /var/lib/dpkg/status -printf '%p %s %T@\\n' 2>&1 || \
+            true
             ls -d /var/lib/mfsha 2>&1 || true
             systemctl show --property=InvocationID mfsha moosefs-master
             """;

@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A fenced code block in a {@link GuideDocument}. The text after the language in the opening fence specifies how tests run
- * the block:
+ * A fenced code block in a {@link GuideDocument}. The text after the language in the opening fence specifies how tests
+ * run the block:
  *
  * <pre>
  * ```sh on m1               run each line on m1; also "on m1 and m2", "on every host", "in the checkout"

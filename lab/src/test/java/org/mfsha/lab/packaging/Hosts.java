@@ -157,8 +157,8 @@ final class Hosts implements AutoCloseable {
     }
 
     /**
-     * Sets up what a new user has: a master with one address on m1, the freshly installed package on m2, two chunkservers,
-     * and a mount on w1. All have MooseFS's default settings.
+     * Sets up what a new user has: a master with one address on m1, the freshly installed package on m2, two
+     * chunkservers, and a mount on w1. All have MooseFS's default settings.
      */
     void startPlainMooseFs() throws IOException, InterruptedException {
         setAddress(machine("m1"), VIRTUAL_IP);

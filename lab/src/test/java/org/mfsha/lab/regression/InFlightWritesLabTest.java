@@ -122,7 +122,10 @@ class InFlightWritesLabTest extends TwoMountsTests {
         assertThat(cluster.on("client1", command.split(" ", -1))).isEqualTo(new Commands.Result(0, ""));
     }
 
-    /** Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created it. */
+    /**
+     * Returns whether the standby's changelog ends in an unfinished write to the file, other than the one that created
+     * it.
+     */
     private boolean holdsLock(Object inode) throws IOException {
         String write = "|WRITE(" + inode + ",";
         String changelog = String.join("\n", changelog());

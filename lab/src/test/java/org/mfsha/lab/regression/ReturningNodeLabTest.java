@@ -34,8 +34,8 @@ class ReturningNodeLabTest extends SharedClusterTests {
     }
 
     /**
-     * Regression test for {@code ReplicaSources}: a former leader's changelog is compared with the new leader's lineage,
-     * and the diverged entries are reported and removed.
+     * Regression test for {@code ReplicaSources}: a former leader's changelog is compared with the new leader's
+     * lineage, and the diverged entries are reported and removed.
      */
     @Test
     void formerLeaderReportsAndQuarantinesLostEntriesAndRejoinsAsStandby() throws Exception {
@@ -62,8 +62,8 @@ class ReturningNodeLabTest extends SharedClusterTests {
     }
 
     /**
-     * Regression test for {@code ReplicaController}: a standby that has entries beyond the new leader's history must not
-     * keep replicating with its diverged replica.
+     * Regression test for {@code ReplicaController}: a standby that has entries beyond the new leader's history must
+     * not keep replicating with its diverged replica.
      */
     @Tag("long")
     @Test
@@ -99,7 +99,10 @@ class ReturningNodeLabTest extends SharedClusterTests {
         assertThat(cluster.leader().node(host)).get().returns("standby", AgentStatus.Node::role);
     }
 
-    /** Blocks replication from the leader to the given standby, until {@link Cluster#restoreSteadyState} removes the rule. */
+    /**
+     * Blocks replication from the leader to the given standby, until {@link Cluster#restoreSteadyState} removes the
+     * rule.
+     */
     private void blockReplicationTo(String standby) {
         try {
             String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"

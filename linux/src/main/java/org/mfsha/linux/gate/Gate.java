@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 /** Passes a growing changelog to a standby's mfsmaster, and withholds the end of the file until it is released. */
 public interface Gate extends AutoCloseable {
     /**
-     * Performs the next steps of the startup, without blocking. Call it repeatedly from one thread until it returns true.
+     * Performs the next steps of the startup, without blocking. Call it repeatedly from one thread until it returns
+     * true.
      *
      * @param pid the process ID of mfsmaster
      * @return whether mfsmaster has replayed the changelog and is waiting for more entries; false if it has exited
@@ -19,7 +20,9 @@ public interface Gate extends AutoCloseable {
     /** Returns the number of bytes of the changelog that have been passed to mfsmaster. Thread-safe. */
     long passedBytes();
 
-    /** Returns the version of the first entry that mfsmaster is not known to have replayed. Thread-safe; does not block. */
+    /**
+     * Returns the version of the first entry that mfsmaster is not known to have replayed. Thread-safe; does not block.
+     */
     long replayedVersion();
 
     /** Starts to pass the new entries now, instead of with the next batch. Thread-safe. */

@@ -53,8 +53,8 @@ public final class PipeGate implements Gate {
     private static final String TRIPWIRE = "changelog_ml.2.mfs";
 
     /**
-     * New entries are passed in batches, because a wakeup of mfsmaster costs more than the replay. Even under full load,
-     * it replays the entries of one interval in about a millisecond.
+     * New entries are passed in batches, because a wakeup of mfsmaster costs more than the replay. Even under full
+     * load, it replays the entries of one interval in about a millisecond.
      */
     private static final Duration BATCH_INTERVAL = Duration.ofMillis(100);
 
@@ -109,8 +109,8 @@ public final class PipeGate implements Gate {
     /**
      * Prepares a data directory for an mfsmaster that has not been started yet.
      *
-     * @param directory a temporary directory to create for the pipes, to be passed to the guard's option {@code --gate}.
-     *     Its parent must be inaccessible to untrusted users
+     * @param directory a temporary directory to create for the pipes, to be passed to the guard's option
+     *     {@code --gate}. Its parent must be inaccessible to untrusted users
      * @param changelog the only changelog in the data directory
      * @param checkpointVersion the version of the checkpoint in the data directory
      * @param completeBytes supplies the length of the complete lines in the changelog; thread-safe and never decreasing

@@ -24,8 +24,9 @@
  * another name until the last step. The caller must therefore not treat the directory as a valid replica before then.
  *
  * <p>The links lead through a directory descriptor that mfsmaster inherits from its guard. For any other process they
- * are dangling, so an mfsmaster that an operator starts in the directory after a crash cannot block on them. It fails on a
- * third changelog, which is invalid and which the gate empties in step 3. So does a standby that cannot follow the links.
+ * are dangling, so an mfsmaster that an operator starts in the directory after a crash cannot block on them. It fails
+ * on a third changelog, which is invalid and which the gate empties in step 3. So does a standby that cannot follow the
+ * links.
  *
  * <p>A signal does not open the gate: mfsmaster installs its handlers with {@code SA_RESTART} (main.c).
  */

@@ -14,9 +14,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IPs. The rules are in a dedicated table that is named after the first virtual IP, because a host may serve several file systems. A mount on this host is treated
- * like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires CAP_NET_ADMIN. Not
- * thread-safe.
+ * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IPs. The rules are in a
+ * dedicated table that is named after the first virtual IP, because a host may serve several file systems. A mount on
+ * this host is treated like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires
+ * CAP_NET_ADMIN. Not thread-safe.
  */
 public final class Firewall implements AutoCloseable {
     /** The optional filter rules. They can be combined freely. */
@@ -24,8 +25,8 @@ public final class Firewall implements AutoCloseable {
         /**
          * Drops the segments that the kernel sends when mfsmaster dies (FIN, or RST with ACK). Clients must not notice
          * the failure before a new leader resets their connections. A plain RST, which is how a tickle resets a stale
-         * connection, is allowed, except to the peers passed to {@link #suppressResetsTo}. Those peers are connected to this
-         * host, and if its mfsmaster dies, the kernel would respond to their next segment with a plain RST.
+         * connection, is allowed, except to the peers passed to {@link #suppressResetsTo}. Those peers are connected to
+         * this host, and if its mfsmaster dies, the kernel would respond to their next segment with a plain RST.
          */
         SUPPRESS_CLOSE,
         /**
@@ -36,11 +37,13 @@ public final class Firewall implements AutoCloseable {
          */
         BLOCK_INCOMING,
         /**
-         * Resets connections to the client port at any address other than the virtual IPs. Needed if mfsmaster listens on all addresses: such connections would bypass the other rules, including synchronous replication.
+         * Resets connections to the client port at any address other than the virtual IPs. Needed if mfsmaster listens
+         * on all addresses: such connections would bypass the other rules, including synchronous replication.
          */
         REFUSE_OTHER_ADDRESSES,
         /**
-         * Resets connections to the metalogger port, on any local address, unless they come from this host or from a source passed to {@link #allowMetaloggers}. mfsmaster sends all metadata to any peer on that port.
+         * Resets connections to the metalogger port, on any local address, unless they come from this host or from a
+         * source passed to {@link #allowMetaloggers}. mfsmaster sends all metadata to any peer on that port.
          */
         RESTRICT_METALOGGERS
     }
@@ -124,7 +127,9 @@ public final class Firewall implements AutoCloseable {
         return addresses.size() == 1 ? list : "{ " + list + " }";
     }
 
-    /** Creates an empty table for one or more virtual IPs, replacing any table left behind by a previous agent process. */
+    /**
+     * Creates an empty table for one or more virtual IPs, replacing any table left behind by a previous agent process.
+     */
     public static Firewall open(List<Inet4Address> virtualIps, Ports ports) throws IOException {
         Firewall firewall = new Firewall(virtualIps, ports);
         Nft.apply(deleteTableScript(firewall.name) + firewall.tableScript(EnumSet.noneOf(Rule.class)));
@@ -188,9 +193,9 @@ public final class Firewall implements AutoCloseable {
 
     /**
      * Resets the connections of these peers when they next send a segment, for one minute from the next {@link #apply}.
-     * Use it for the connections of a process that was killed while its FIN segments were dropped: the sockets remain in
-     * the kernel, and would absorb the peers' responses to a tickle. {@link Rule#BLOCK_INCOMING} takes precedence. A new
-     * connection from the same address and port is refused during that time.
+     * Use it for the connections of a process that was killed while its FIN segments were dropped: the sockets remain
+     * in the kernel, and would absorb the peers' responses to a tickle. {@link Rule#BLOCK_INCOMING} takes precedence. A
+     * new connection from the same address and port is refused during that time.
      */
     public void resetOrphaned(Set<InetSocketAddress> peers) {
         hasOrphanRules = true;
@@ -207,8 +212,9 @@ public final class Firewall implements AutoCloseable {
     }
 
     /**
-     * Refuses the connections that local users, except for root and the given user, open to the metalogger port of any host,
-     * because the leader admits every connection from a standby's address. Takes effect with the next {@link #apply}.
+     * Refuses the connections that local users, except for root and the given user, open to the metalogger port of any
+     * host, because the leader admits every connection from a standby's address. Takes effect with the next
+     * {@link #apply}.
      *
      * @param uid the id of mfsmaster's user, as which a local metalogger runs too
      */
@@ -271,7 +277,10 @@ public final class Firewall implements AutoCloseable {
         }
     }
 
-    /** Diverts the data that chunkservers send to mfsmaster into a new queue. Unlike the other methods, this is thread-safe. */
+    /**
+     * Diverts the data that chunkservers send to mfsmaster into a new queue. Unlike the other methods, this is
+     * thread-safe.
+     */
     public SegmentQueue queueChunkserverSegments() throws IOException {
         List<String> rules = new ArrayList<>();
         rules.add("ip daddr != " + virtualIp + " accept");
@@ -484,7 +493,8 @@ public final class Firewall implements AutoCloseable {
                 add element %1$s hosted { %2$s }
                 add rule %1$s released ip daddr %3$s tcp dport %4$s ip saddr . tcp sport @hosted \
                 fib daddr type != local reject with tcp reset
-                add rule %1$s outgoing ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr type != local accept
+                add rule %1$s outgoing ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr \
+                type != local accept
                 """.formatted(name, hosted, virtualIp, allPorts()));
     }
 
@@ -507,9 +517,9 @@ public final class Firewall implements AutoCloseable {
     }
 
     /**
-     * Appends the rules that queue or drop replies. Their chain runs after the chain "outgoing", because a released packet
-     * does not resume its chain. Each length of the TCP header needs its own rule, because nftables can address the
-     * payload directly only since Linux 5.16.
+     * Appends the rules that queue or drop replies. Their chain runs after the chain "outgoing", because a released
+     * packet does not resume its chain. Each length of the TCP header needs its own rule, because nftables can address
+     * the payload directly only since Linux 5.16.
      */
     private void appendReplyRules(StringBuilder text) {
         text.append(

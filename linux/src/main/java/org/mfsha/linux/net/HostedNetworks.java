@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The IPv4 networks behind this host, such as a container bridge: directly connected networks on interfaces that lead neither to the
- * clients' network nor to a router. Their traffic to other hosts is usually masqueraded, but their traffic to a local address is not.
- * Immutable.
+ * The IPv4 networks behind this host, such as a container bridge: directly connected networks on interfaces that lead
+ * neither to the clients' network nor to a router. Their traffic to other hosts is usually masqueraded, but their
+ * traffic to a local address is not. Immutable.
  */
 public record HostedNetworks(List<Subnet> subnets) {
     private static final int RTF_GATEWAY = 0x2;
@@ -24,7 +24,10 @@ public record HostedNetworks(List<Subnet> subnets) {
         subnets = List.copyOf(subnets);
     }
 
-    /** An IPv4 network; both numbers have the first octet in their highest bits. {@link #toString} returns CIDR notation. */
+    /**
+     * An IPv4 network; both numbers have the first octet in their highest bits. {@link #toString} returns CIDR
+     * notation.
+     */
     public record Subnet(int address, int mask) {
         /** Returns whether an IPv4 address is in this network. */
         public boolean contains(InetAddress host) {

@@ -93,7 +93,9 @@ final class PacketQueue implements AutoCloseable {
         return new PacketQueue(0);
     }
 
-    /** Creates a queue that reports the first bytes of each packet, and lets a packet pass if there is no room for it. */
+    /**
+     * Creates a queue that reports the first bytes of each packet, and lets a packet pass if there is no room for it.
+     */
     static PacketQueue inspecting(int bytes) throws IOException {
         return new PacketQueue(bytes);
     }

@@ -14,11 +14,10 @@ import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
 /**
- * Keeps the agent's connections to mfsmaster on this host, and unchanged, although they have clients' addresses. Routing
- * rules deliver their packets locally, and an nftables table exempts them from connection tracking, and thus from
- * masquerading. They also
- * catch the segments with which the leader tests this host's firewall. No other traffic matches.
- * Needs CONFIG_IP_MULTIPLE_TABLES and CONFIG_NFT_CT. Thread-safe.
+ * Keeps the agent's connections to mfsmaster on this host, and unchanged, although they have clients' addresses.
+ * Routing rules deliver their packets locally, and an nftables table exempts them from connection tracking, and thus
+ * from masquerading. They also catch the segments with which the leader tests this host's firewall. No other traffic
+ * matches. Needs CONFIG_IP_MULTIPLE_TABLES and CONFIG_NFT_CT. Thread-safe.
  */
 final class ProxyRouting {
     private static final short RTM_NEWROUTE = 24;
@@ -107,8 +106,8 @@ final class ProxyRouting {
     }
 
     /**
-     * Returns whether the firewall may drop a packet merely because the virtual IP is not on this host yet, as ufw does.
-     * The rules of iptables-legacy are not visible to nft.
+     * Returns whether the firewall may drop a packet merely because the virtual IP is not on this host yet, as ufw
+     * does. The rules of iptables-legacy are not visible to nft.
      */
     private static boolean mayRequireLocalAddress() throws IOException {
         Path legacyTables = Path.of("/proc/thread-self/net/ip_tables_names");
@@ -118,14 +117,19 @@ final class ProxyRouting {
                         .find();
     }
 
-    /** Builds the request for {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE, RTA_OIF). */
+    /**
+     * Builds the request for {@code local default dev lo table T} (linux/rtnetlink.h: struct rtmsg, RTA_TABLE,
+     * RTA_OIF).
+     */
     private byte[] route(short type, short flags) {
         // AF_INET, RT_SCOPE_HOST, RTN_LOCAL
         byte[] header = {2, 0, 0, 0, 0, RTPROT_KERNEL, (byte) 254, 2, 0, 0, 0, 0};
         return Netlink.message(type, flags, header, routingTable(), Netlink.attribute(4, nativeInt(1)));
     }
 
-    /** The second rule matters while the address is on another host: in a rehearsal, and after the loss of the lease. */
+    /**
+     * The second rule matters while the address is on another host: in a rehearsal, and after the loss of the lease.
+     */
     private List<byte[]> rules() {
         byte[] local = Netlink.attribute(3, "lo"); // FRA_IIFNAME
         return List.of(

@@ -165,8 +165,8 @@ public final class ReplyQueue implements AutoCloseable {
          * Sets the condition under which held packets are released.
          *
          * @param awaited the standbys that must have acknowledged all entries that a reply depends on
-         * @param versionLimit applies only if no standby is awaited: a reply is released if it depends only on entries before
-         *     this version
+         * @param versionLimit applies only if no standby is awaited: a reply is released if it depends only on entries
+         *     before this version
          * @param leaseEndNanos the {@code CLOCK_BOOTTIME} time after which no packet is released
          */
         public void setReleaseCondition(BitSet awaited, long versionLimit, long leaseEndNanos) {

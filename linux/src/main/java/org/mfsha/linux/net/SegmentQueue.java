@@ -26,8 +26,8 @@ import org.mfsha.linux.Resources;
  */
 public final class SegmentQueue implements AutoCloseable {
     /**
-     * The shortest reader timeout. An outgoing segment that is already in the queue stays there, and TCP does not retransmit it (tcp_output.c,
-     * skb_still_in_host_queue). Its chunkserver reconnects after 10 s.
+     * The shortest reader timeout. An outgoing segment that is already in the queue stays there, and TCP does not
+     * retransmit it (tcp_output.c, skb_still_in_host_queue). Its chunkserver reconnects after 10 s.
      */
     static final Duration READER_TIMEOUT = Duration.ofSeconds(2);
 
@@ -176,7 +176,10 @@ public final class SegmentQueue implements AutoCloseable {
         }
     }
 
-    /** The empty chains stay, because the kernel drops the packets of all queues when a hook is removed (net/netfilter/core.c). */
+    /**
+     * The empty chains stay, because the kernel drops the packets of all queues when a hook is removed
+     * (net/netfilter/core.c).
+     */
     private String flushScript() {
         return Stream.concat(chains.stream().map(Chain::name), Stream.of(name + "_queue"))
                 .map(chain -> "flush chain inet " + table + " " + chain + "\n")

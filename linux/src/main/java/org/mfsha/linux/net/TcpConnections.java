@@ -139,8 +139,8 @@ public final class TcpConnections {
     }
 
     /**
-     * Returns the peers of the established connections at a local endpoint that acknowledge what they are sent: the kernel
-     * neither retransmits to them nor probes their window.
+     * Returns the peers of the established connections at a local endpoint that acknowledge what they are sent: the
+     * kernel neither retransmits to them nor probes their window.
      */
     public static List<InetSocketAddress> responsivePeers(InetSocketAddress local) throws IOException {
         return entries().stream()

@@ -25,15 +25,17 @@ import java.util.Set;
 import org.mfsha.linux.NativeFunction;
 
 /**
- * Provides the sockets of the recovery proxy: an ordinary listener on the client port, and connections from the clients'
- * own addresses to mfsmaster's private port (ip(7), IP_TRANSPARENT). It also lends both ports to the tests that run
- * between takeovers.
+ * Provides the sockets of the recovery proxy: an ordinary listener on the client port, and connections from the
+ * clients' own addresses to mfsmaster's private port (ip(7), IP_TRANSPARENT). It also lends both ports to the tests
+ * that run between takeovers.
  *
  * <p>Needs CAP_NET_ADMIN, CAP_NET_BIND_SERVICE, Linux 4.19, and the Java option
  * {@code --add-exports=java.base/sun.nio.ch=ALL-UNNAMED}. Thread-safe.
  */
 public final class TransparentProxy implements AutoCloseable {
-    /** Exempts a socket from {@link Firewall.Rule#SUPPRESS_CLOSE}. It avoids the bits that Kubernetes and Calico use. */
+    /**
+     * Exempts a socket from {@link Firewall.Rule#SUPPRESS_CLOSE}. It avoids the bits that Kubernetes and Calico use.
+     */
     static final int VISIBLE_CLOSE_MARK = 0x24cd;
 
     /** The source port of {@link #connectAsAgent}. Only a privileged process can bind it. */
@@ -271,8 +273,8 @@ public final class TransparentProxy implements AutoCloseable {
     }
 
     /**
-     * Returns whether a recent {@link #sendFilterTest} for a port arrived, but did not pass this host's firewall. A cloud's
-     * network does not deliver such a segment at all.
+     * Returns whether a recent {@link #sendFilterTest} for a port arrived, but did not pass this host's firewall. A
+     * cloud's network does not deliver such a segment at all.
      */
     public boolean isFiltered(int port) throws IOException {
         return routing.isFiltered(port);

@@ -33,7 +33,8 @@ class AddressDiscoveryIT extends ConnectionFixture {
                         network.client(),
                         List.of(
                                 "nft",
-                                "add table netdev f; add chain netdev f c { type filter hook ingress device e0 priority 0; };"
+                                "add table netdev f; add chain netdev f c { type "
+                                        + "filter hook ingress device e0 priority 0; };"
                                         + " add rule netdev f c ether type arp ether daddr ff:ff:ff:ff:ff:ff"
                                         + " arp saddr ip " + Network.VIRTUAL_IP + " drop"))
                 .toArray(String[]::new));

@@ -32,7 +32,8 @@ class TcpTickleIT extends ConnectionFixture {
                 "exec",
                 network.client(),
                 "nft",
-                "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; add rule ip wall in ct state invalid drop");
+                "add table ip wall; add chain ip wall in { type filter hook input "
+                        + "priority 0; }; add rule ip wall in ct state invalid drop");
         for (int attempt = 0; attempt < 6; attempt++) {
             client.close();
             accepted.close();

@@ -150,8 +150,8 @@ final class TransparentProxyIT {
     @Test
     void findsARuleThatAppliesOnlyToTheAbsentVirtualIp() throws Exception {
         network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
-        nft(
-                "table ip wall { chain in { type filter hook input priority 0; ip daddr != 10.0.0.1 tcp dport 9421 drop; }; }");
+        nft("table ip wall { chain in { type filter hook input priority 0; "
+                + "ip daddr != 10.0.0.1 tcp dport 9421 drop; }; }");
         assertThat(onServer(() -> proxy.isFiltered(9421))).isFalse();
 
         Namespace.call(network.client(), () -> {

@@ -18,8 +18,8 @@
  * <p>One kind of record may also differ. A session that its client has closed is not saved (sessions.c,
  * sessions_store), but the changelog entry that deletes it is written up to ten seconds later (sessions_check).
  *
- * <p>Everything else must be equal. {@link org.mfsha.moosefs.compare.MetadataComparison} reads every section of both files
- * record by record in constant memory, and compares sums of hashes, which do not depend on the order. Records are
+ * <p>Everything else must be equal. {@link org.mfsha.moosefs.compare.MetadataComparison} reads every section of both
+ * files record by record in constant memory, and compares sums of hashes, which do not depend on the order. Records are
  * buffered only where the sums differ, in order to describe the difference.
  *
  * <p>{@link org.mfsha.moosefs.layout} defines the contents of the sections. A section is skipped, and reported as

@@ -121,8 +121,8 @@ public final class ChangelogEntry {
      * partially or not at all, and once space is available it appends a later entry directly after the fragment. Only
      * the last entry on a line is therefore complete; the earlier ones are missing from this file.
      *
-     * @param previousVersion the version of the previous entry, or 0 if unknown. Needed because a fragment may end in digits that
-     *     directly precede the next version
+     * @param previousVersion the version of the previous entry, or 0 if unknown. Needed because a fragment may end in
+     *     digits that directly precede the next version
      * @throws MetadataException if the line is malformed
      */
     static ChangelogEntry splitLast(String line, long previousVersion) throws MetadataException {

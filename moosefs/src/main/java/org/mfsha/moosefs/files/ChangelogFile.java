@@ -154,8 +154,8 @@ public final class ChangelogFile implements AutoCloseable {
     /**
      * Like {@link #appendAll(List)}, but for a file that mfsmaster replays.
      *
-     * @param format returns {@link ChangelogEntry#replayBytes} or {@link ChangelogEntry#maskedBytes}; called once for each entry, in
-     *     order
+     * @param format returns {@link ChangelogEntry#replayBytes} or {@link ChangelogEntry#maskedBytes}; called once for
+     *     each entry, in order
      */
     public void appendAll(List<ChangelogEntry> entries, Function<ChangelogEntry, byte[]> format) throws IOException {
         lock.lock();

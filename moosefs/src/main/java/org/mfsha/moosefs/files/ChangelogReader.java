@@ -14,8 +14,8 @@ import java.util.Optional;
  * Reads the entries of a changelog file sequentially. Not thread-safe.
  *
  * <p>Versions must be consecutive. A partial line at the end of the file, left by a writer that has died or is still
- * writing, is not returned; {@link #hasPartialLine} reports it. A partially written entry in the middle of the file counts as
- * missing, like any other entry that mfsmaster failed to write.
+ * writing, is not returned; {@link #hasPartialLine} reports it. A partially written entry in the middle of the file
+ * counts as missing, like any other entry that mfsmaster failed to write.
  *
  * <p>A power failure can replace any unsynced block with zeros, at the end of the file or before later blocks. A reader
  * from {@link #openWithGaps} continues after such damage.

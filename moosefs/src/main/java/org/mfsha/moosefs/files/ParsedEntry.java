@@ -10,8 +10,8 @@ import java.util.OptionalLong;
 /**
  * A changelog entry parsed into its fields: {@code SECONDS|OPERATION(ARGUMENT,...)[:RESULT]} (restore.c, restore_line).
  *
- * <p>Parsing is needed only to interpret an entry. A {@link ChangelogEntry} can be stored and forwarded unparsed, and must be
- * even if it cannot be parsed.
+ * <p>Parsing is needed only to interpret an entry. A {@link ChangelogEntry} can be stored and forwarded unparsed, and
+ * must be even if it cannot be parsed.
  *
  * <p>Every entry is parsed while a replica loads, and few of its arguments are read. Parsing therefore only locates
  * them. Immutable.

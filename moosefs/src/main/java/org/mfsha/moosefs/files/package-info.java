@@ -1,13 +1,13 @@
 /**
  * Reads and writes MooseFS's metadata on disk: checkpoints, changelogs, and replica directories that combine the two.
  *
- * <p>A checkpoint ({@link org.mfsha.moosefs.files.MetadataFile}) contains the complete metadata at one version. A changelog
- * is a text file with one consecutively numbered entry ({@link org.mfsha.moosefs.files.ChangelogEntry}) per line. An entry is
- * parsed only where its meaning is needed ({@link org.mfsha.moosefs.files.ParsedEntry}).
+ * <p>A checkpoint ({@link org.mfsha.moosefs.files.MetadataFile}) contains the complete metadata at one version. A
+ * changelog is a text file with one consecutively numbered entry ({@link org.mfsha.moosefs.files.ChangelogEntry}) per
+ * line. An entry is parsed only where its meaning is needed ({@link org.mfsha.moosefs.files.ParsedEntry}).
  * {@link org.mfsha.moosefs.files.ChangelogFile} is a changelog that mfsha writes itself, in complete lines only.
- * {@link org.mfsha.moosefs.files.ReplicaDirAssembler} builds a replica from any data directory of a master or metalogger,
- * without modifying the source. A replica contains exactly {@code metadata.mfs.back} and {@code changelog.0.mfs}, which
- * {@code mfsmaster -a} restores. This module and the agent write all files through
+ * {@link org.mfsha.moosefs.files.ReplicaDirAssembler} builds a replica from any data directory of a master or
+ * metalogger, without modifying the source. A replica contains exactly {@code metadata.mfs.back} and
+ * {@code changelog.0.mfs}, which {@code mfsmaster -a} restores. This module and the agent write all files through
  * {@link org.mfsha.moosefs.files.DurableFile}.
  *
  * <p>A new installation has no checkpoint yet, only the 8-byte placeholder {@code MFSM NEW} ({@code metadata.mfs.empty}

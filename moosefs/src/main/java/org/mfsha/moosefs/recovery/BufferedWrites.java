@@ -20,13 +20,13 @@ import org.mfsha.moosefs.wire.MooseConstants;
 /**
  * Tracks the writes that may carry data which a client had buffered before the takeover.
  *
- * <p>For an O_APPEND write the client reserves an offset at the master and buffers the data. Reservations exist only in the
- * master's memory (appendres.c), and the file length is logged when the write ends. Until these writes have ended, the new master
- * would reserve the same offsets again, and the appends would overwrite each other.
+ * <p>For an O_APPEND write the client reserves an offset at the master and buffers the data. Reservations exist only in
+ * the master's memory (appendres.c), and the file length is logged when the write ends. Until these writes have ended,
+ * the new master would reserve the same offsets again, and the appends would overwrite each other.
  *
- * <p>A client with buffered data holds the chunk's lock, has requested it, or requests it immediately after ending the previous
- * write (writedata.c, write_job_end). So a write is tracked if it arrives while its session catches up ({@link Sessions}), or if it
- * follows a tracked one.
+ * <p>A client with buffered data holds the chunk's lock, has requested it, or requests it immediately after ending the
+ * previous write (writedata.c, write_job_end). So a write is tracked if it arrives while its session catches up
+ * ({@link Sessions}), or if it follows a tracked one.
  */
 final class BufferedWrites {
     /** How long after a write its successor may start, even if the client has failed twice. */

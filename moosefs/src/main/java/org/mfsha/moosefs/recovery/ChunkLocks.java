@@ -11,8 +11,9 @@ import org.mfsha.moosefs.wire.MooseConstants;
 /**
  * Mirrors the chunk locks that the master grants, so that requests wait for them in the proxy and never in the master.
  *
- * <p>While chunkservers register, MooseFS 4 queues every written chunk for repair, and MooseFS 3 each that lacks a copy. Neither wakes the waiters of a queued
- * chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
+ * <p>While chunkservers register, MooseFS 4 queues every written chunk for repair, and MooseFS 3 each that lacks a
+ * copy. Neither wakes the waiters of a queued chunk when it is unlocked (chunks.c, chunk_unlock). They would wait for
+ * 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT).
  */
 final class ChunkLocks {
     static final long LOCK_TIMEOUT = MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
@@ -30,7 +31,10 @@ final class ChunkLocks {
     private final Map<Slot, Lock> locks = new HashMap<>();
     private final Map<Owner, Slot> slots = new HashMap<>();
 
-    /** The master may process requests of different connections in any order, so a request in flight excludes others too. */
+    /**
+     * The master may process requests of different connections in any order, so a request in flight excludes others
+     * too.
+     */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
 
     /** Returns whether the master would process this request without queueing it, and its lock can be tracked. */

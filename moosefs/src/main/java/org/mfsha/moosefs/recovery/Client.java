@@ -20,12 +20,14 @@ import org.mfsha.moosefs.wire.ProtocolException;
 /**
  * The protocol state of one proxied connection: its session, its unanswered requests and the progress of its handover.
  *
- * <p>The handover relies on the client's own behaviour: when its connection closes it reconnects and resends every unanswered
- * request (mastercomm.c, fs_sendandreceive). So the proxy stops forwarding, waits for the replies to what it has forwarded, and
- * closes the connection. Each request is then either answered or was never executed.
+ * <p>The handover relies on the client's own behaviour: when its connection closes it reconnects and resends every
+ * unanswered request (mastercomm.c, fs_sendandreceive). So the proxy stops forwarding, waits for the replies to what it
+ * has forwarded, and closes the connection. Each request is then either answered or was never executed.
  */
 public final class Client {
-    /** Upper bound for the memory of unanswered requests. Each thread of a mount has at most one, of about 100 bytes. */
+    /**
+     * Upper bound for the memory of unanswered requests. Each thread of a mount has at most one, of about 100 bytes.
+     */
     static final int MAX_REQUEST_BYTES = 2 << 20;
 
     /** Message ids of the proxy's own requests. Clients count theirs up from 1 (mastercomm.c, fs_get_my_threc). */
@@ -45,8 +47,9 @@ public final class Client {
     private static final long REPLY_TIMEOUT = Duration.ofMinutes(2).toNanos();
 
     /**
-     * After this time, requests that wait in the master for a chunk no longer prevent the handover. A mount with several
-     * of them may always have one in flight. If one is granted just then, its chunk stays locked for two minutes.
+     * After this time, requests that wait in the master for a chunk no longer prevent the handover. A mount with
+     * several of them may always have one in flight. If one is granted just then, its chunk stays locked for two
+     * minutes.
      */
     private static final long HANDOVER_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
@@ -66,7 +69,9 @@ public final class Client {
         /** Queues a message for the client. */
         void toClient(Packet packet);
 
-        /** Closes the sending side towards the client after everything that is queued, so that the client reconnects. */
+        /**
+         * Closes the sending side towards the client after everything that is queued, so that the client reconnects.
+         */
         void handOver();
     }
 
@@ -323,8 +328,9 @@ public final class Client {
     }
 
     /**
-     * A request that waits in the master for a chunk lock is refused after 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT), and the client
-     * repeats it immediately. The next attempt must start with that reply, or it would find the repeated request in flight.
+     * A request that waits in the master for a chunk lock is refused after 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT), and
+     * the client repeats it immediately. The next attempt must start with that reply, or it would find the repeated
+     * request in flight.
      */
     private boolean isLastDrainStillBlocked() {
         return requests.values().stream()

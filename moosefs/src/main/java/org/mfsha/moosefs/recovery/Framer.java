@@ -5,10 +5,11 @@ import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Splits one direction of a connection into messages {@code type:32 length:32 payload}, using a bounded amount of memory.
+ * Splits one direction of a connection into messages {@code type:32 length:32 payload}, using a bounded amount of
+ * memory.
  *
- * <p>A message of up to {@link #MAX_BUFFERED_BYTES} is delivered whole. A longer one, such as the listing of a large directory, is
- * delivered in pieces as it arrives.
+ * <p>A message of up to {@link #MAX_BUFFERED_BYTES} is delivered whole. A longer one, such as the listing of a large
+ * directory, is delivered in pieces as it arrives.
  */
 public final class Framer {
     /** Covers every message that the proxy inspects: the longest has a name and 4,096 group ids (MFS_GIDS_MAX). */

@@ -181,7 +181,9 @@ final class InheritedLocks {
         }
     }
 
-    /** A snapshot must not share a chunk between the decision to take its lock over and the master's version increase. */
+    /**
+     * A snapshot must not share a chunk between the decision to take its lock over and the master's version increase.
+     */
     boolean admitsSnapshot() {
         return takeoversInFlight.isEmpty();
     }

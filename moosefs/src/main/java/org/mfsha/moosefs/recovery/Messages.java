@@ -234,8 +234,9 @@ final class Messages {
     }
 
     /**
-     * Removes the location of the first chunk from a lookup reply if it lists no chunkserver. mfsmount would cache it and sleep for
-     * ten seconds at the first read (fdcache.c; readdata.c). Without it the mount sends READ_CHUNK, which can be retried.
+     * Removes the location of the first chunk from a lookup reply if it lists no chunkserver. mfsmount would cache it
+     * and sleep for ten seconds at the first read (fdcache.c; readdata.c). Without it the mount sends READ_CHUNK, which
+     * can be retried.
      */
     static Packet withoutUnregisteredChunk(Packet reply) {
         int flagsEnd = reply.payload().length - LOOKUP_CHUNK_BYTES;

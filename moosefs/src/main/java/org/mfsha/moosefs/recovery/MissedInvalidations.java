@@ -10,10 +10,10 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * Replaces the cache invalidations that a client missed while it was disconnected.
  *
- * <p>When a write ends, the master notifies the other sessions that have the file open, but only those that are connected
- * (matoclserv.c, matoclserv_fuse_chunk_has_changed). A mount keeps its page cache across a reconnection, so it would go on reading
- * old data, even under a file lock. Each reconnecting session therefore gets an invalidation for every chunk of its open files
- * that was written around the takeover.
+ * <p>When a write ends, the master notifies the other sessions that have the file open, but only those that are
+ * connected (matoclserv.c, matoclserv_fuse_chunk_has_changed). A mount keeps its page cache across a reconnection, so
+ * it would go on reading old data, even under a file lock. Each reconnecting session therefore gets an invalidation for
+ * every chunk of its open files that was written around the takeover.
  */
 final class MissedInvalidations {
     private static final int CAPACITY = 16_384;

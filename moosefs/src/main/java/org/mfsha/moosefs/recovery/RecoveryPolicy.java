@@ -21,8 +21,8 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * never delays another one. Each request gets exactly one reply, and is repeated only after the master has refused it,
  * or by {@link SnapshotReads}.
  *
- * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes true it
- * stops accepting connections and calls {@link #startHandover}. Not thread-safe.
+ * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes
+ * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
  */
 public final class RecoveryPolicy {
     private final InheritedState inherited;
@@ -201,7 +201,9 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Applies timeouts and the latest registration progress, and forwards the requests that need not wait any longer. */
+    /**
+     * Applies timeouts and the latest registration progress, and forwards the requests that need not wait any longer.
+     */
     public void tick(Registration.Progress progress, long now) {
         scheduler.updateRegistration(progress, now);
         if (scheduler.awaitsRegistration()) {
@@ -323,7 +325,9 @@ public final class RecoveryPolicy {
         scheduler.updatePacing(turn);
     }
 
-    /** Returns the input of {@link RegistrationPacer}. Monitoring tools have no session, and do not count as clients. */
+    /**
+     * Returns the input of {@link RegistrationPacer}. Monitoring tools have no session, and do not count as clients.
+     */
     public RegistrationPacer.Demand demand(long now) {
         return new RegistrationPacer.Demand(lastRequestAt, now - fullSpeedUntil < 0);
     }

@@ -27,12 +27,15 @@ public final class Registration {
     private static final long SPACE_DELAY =
             MooseConstants.SPACE_INTERVAL.plusMillis(100).toNanos();
 
-    /** The master empties its repair queue at 500 chunks per 5 ms (chunks.c, chunk_jobs_main) and does not report when. */
+    /**
+     * The master empties its repair queue at 500 chunks per 5 ms (chunks.c, chunk_jobs_main) and does not report when.
+     */
     private static final long REPAIR_QUEUE_DELAY = Duration.ofMillis(250).toNanos();
 
     /**
      * How long registration may continue without reducing the missing copies. The master reports it for as long as any
-     * chunkserver scans a disk (hddspacemgr.c, hdd_sendingchunks), which can take hours, or never end on a failing disk.
+     * chunkserver scans a disk (hddspacemgr.c, hdd_sendingchunks), which can take hours, or never end on a failing
+     * disk.
      */
     private static final long STALL_TIMEOUT = Duration.ofMinutes(1).toNanos();
 
@@ -42,8 +45,8 @@ public final class Registration {
     /**
      * The chunkservers to wait for.
      *
-     * @param count how many the previous master had, without those on the lost host; 0 if unknown, which means all that the
-     *     metadata lists and that are not in maintenance
+     * @param count how many the previous master had, without those on the lost host; 0 if unknown, which means all that
+     *     the metadata lists and that are not in maintenance
      * @param lostHost dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
      * @param writeTimeout how long writes wait for a chunkserver that does not reconnect
      * @param replicationTimeout how long replication, and requests for chunks without a copy, wait for it
@@ -58,8 +61,8 @@ public final class Registration {
     /**
      * The state of registration. Immutable. The flags from {@code writable} on never return to false.
      *
-     * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it is
-     *     in maintenance or its host was lost
+     * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it
+     *     is in maintenance or its host was lost
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
      * @param remaining the time remaining, estimated from the rate so far; empty if there is no current rate
@@ -161,7 +164,9 @@ public final class Registration {
         replicatingAt = replicatingAt.or(() -> Optional.of(now));
     }
 
-    /** Applies the timeouts and returns the current state. It advances even if the master's replies cannot be decoded. */
+    /**
+     * Applies the timeouts and returns the current state. It advances even if the master's replies cannot be decoded.
+     */
     public Progress progress(long now) {
         long sinceLastArrival = now - lastArrivalAt;
         boolean writeTimedOut = sinceLastArrival >= expectation.writeTimeout().toNanos();

@@ -22,11 +22,13 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * times the length of that turn. The rate therefore follows the speed of the machine, and registration always ends.
  *
  * <p>A chunkserver's reply to a command releases that chunkserver's connection at once.
- * A segment is never dropped or changed, so mistaking its content only delays it by {@link #MAX_HOLD}. Times are nanoseconds of
- * a monotonic clock. Not thread-safe.
+ * A segment is never dropped or changed, so mistaking its content only delays it by {@link #MAX_HOLD}. Times are
+ * nanoseconds of a monotonic clock. Not thread-safe.
  */
 public final class RegistrationPacer {
-    /** The minimum length of a turn of the registration. The turn lasts until mfsmaster has processed what has passed. */
+    /**
+     * The minimum length of a turn of the registration. The turn lasts until mfsmaster has processed what has passed.
+     */
     static final long MIN_TURN = Duration.ofMillis(5).toNanos();
 
     /** The time that clients can get for each unit of time that the registration had. */
@@ -44,7 +46,9 @@ public final class RegistrationPacer {
     /** Fewer copies are registered in about a tenth of a second. */
     private static final long MIN_COPIES = 100_000;
 
-    /** The messages for which no client waits: ANTOAN_NOP, CSTOMA_SPACE and CSTOMA_CURRENT_LOAD (MFSCommunication.h). */
+    /**
+     * The messages for which no client waits: ANTOAN_NOP, CSTOMA_SPACE and CSTOMA_CURRENT_LOAD (MFSCommunication.h).
+     */
     private static final Set<Integer> PERIODIC_REPORTS = Set.of(0, 101, 103);
 
     private static final int CSTOMA_REGISTER = 100;
@@ -154,7 +158,10 @@ public final class RegistrationPacer {
         return head.limit() > HEADER_BYTES && head.getInt(0) == CSTOMA_REGISTER && head.get(HEADER_BYTES) == CHUNK_LIST;
     }
 
-    /** Starts the next turn of the registration if it is due. Returns the time until the next call; empty if nothing is held. */
+    /**
+     * Starts the next turn of the registration if it is due. Returns the time until the next call; empty if nothing is
+     * held.
+     */
     public Optional<Duration> advance(Demand demand, long now) {
         if (stoppedAt.isEmpty()) {
             return Optional.empty();

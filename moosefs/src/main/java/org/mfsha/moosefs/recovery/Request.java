@@ -4,7 +4,9 @@ import java.util.Optional;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.Packet;
 
-/** A client's request from its arrival until the client has its reply. It is either delayed in the proxy or in flight. */
+/**
+ * A client's request from its arrival until the client has its reply. It is either delayed in the proxy or in flight.
+ */
 final class Request {
     /** The {@link #type} of a request that the proxy does not interpret. */
     static final int OPAQUE = -1;

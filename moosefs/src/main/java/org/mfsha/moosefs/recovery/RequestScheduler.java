@@ -20,8 +20,8 @@ import org.mfsha.moosefs.wire.Packet;
  */
 final class RequestScheduler {
     /**
-     * How long a truncation waits for the other sessions that have the file open. The master announces the new length only
-     * to connected clients, and a client whose first reconnection failed sleeps first.
+     * How long a truncation waits for the other sessions that have the file open. The master announces the new length
+     * only to connected clients, and a client whose first reconnection failed sleeps first.
      */
     static final long INVALIDATION_TIMEOUT =
             MooseConstants.RECONNECT_INTERVAL.plusMillis(500).toNanos();

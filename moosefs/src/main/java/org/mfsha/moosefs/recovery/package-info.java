@@ -1,12 +1,14 @@
 /**
  * Decision logic of the recovery proxy, which sits between the clients and a newly promoted mfsmaster.
  *
- * <p>A promoted master has all metadata but lacks two things: the locations of the chunks, which the chunkservers must register
- * again, and the state that the previous master held only in memory. Until both are rebuilt, some of its replies are wrong and
- * some requests are harmful. {@link org.mfsha.moosefs.recovery.RecoveryPolicy} delays, retries or corrects those requests
- * individually, and finally hands each client over to a direct connection. {@code docs/design/recovery.md} lists every case.
+ * <p>A promoted master has all metadata but lacks two things: the locations of the chunks, which the chunkservers must
+ * register again, and the state that the previous master held only in memory. Until both are rebuilt, some of its
+ * replies are wrong and some requests are harmful. {@link org.mfsha.moosefs.recovery.RecoveryPolicy} delays, retries or
+ * corrects those requests individually, and finally hands each client over to a direct connection.
+ * {@code docs/design/recovery.md} lists every case.
  *
- * <p>This package performs no I/O and reads no clock. Times are nanoseconds on one monotonic clock, supplied by the caller. No class
- * is thread-safe unless it is immutable. Source references are to MooseFS 4.59.2 and hold for 3.0.117 unless noted.
+ * <p>This package performs no I/O and reads no clock. Times are nanoseconds on one monotonic clock, supplied by the
+ * caller. No class is thread-safe unless it is immutable. Source references are to MooseFS 4.59.2 and hold for 3.0.117
+ * unless noted.
  */
 package org.mfsha.moosefs.recovery;

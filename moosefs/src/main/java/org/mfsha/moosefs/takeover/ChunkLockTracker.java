@@ -27,8 +27,8 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * <p>{@code WRITE} and {@code TRUNC} lock a chunk for 120 s; {@code UNLOCK}, {@code ROLLBACK} and {@code CHUNKDEL}
  * release the lock (chunks.c). {@code CHUNKADD} sets a different kind of lock, which this class never reports. Locks
  * that have expired according to the changelog's timestamps are dropped, so at most two minutes of writes are held in
- * memory. The oldest locks beyond {@link #MAX_LOCKS} are replaced by a single lock of unknown cause, which may belong to
- * any file.
+ * memory. The oldest locks beyond {@link #MAX_LOCKS} are replaced by a single lock of unknown cause, which may belong
+ * to any file.
  *
  * <p>Unrecognized entries: unlocking a deleted chunk aborts the replay, and unlocking a chunk that another client is
  * writing loses data. An unrecognized entry may have deleted or shared a chunk, opened its file in another session, or

@@ -17,12 +17,14 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.files.ChangelogOperation;
 
 /**
- * Tracks the file locks of one kind in a replaying mfsmaster, and those that the leader has granted where the two differ.
+ * Tracks the file locks of one kind in a replaying mfsmaster, and those that the leader has granted where the two
+ * differ.
  *
- * <p>The leader changes some locks without a changelog entry, so a later grant can conflict with the replayed state. Such a grant
- * proves what the leader did: it converted an exclusive flock to a shared one (flocklocks.c, FLOCK_TRY_SHARED), or dropped the POSIX
- * locks of a file whose RELEASE or SESDEL entry is still to come (posixlocks.c, posix_lock_file_closed). The rules for a replay are
- * those of flock_mr_change and posix_lock_mr_change, 3.0.117 to 4.59.2. Not thread-safe.
+ * <p>The leader changes some locks without a changelog entry, so a later grant can conflict with the replayed state.
+ * Such a grant proves what the leader did: it converted an exclusive flock to a shared one (flocklocks.c,
+ * FLOCK_TRY_SHARED), or dropped the POSIX locks of a file whose RELEASE or SESDEL entry is still to come (posixlocks.c,
+ * posix_lock_file_closed). The rules for a replay are those of flock_mr_change and posix_lock_mr_change, 3.0.117 to
+ * 4.59.2. Not thread-safe.
  */
 final class FileLocks {
     /** The end of a lock on a whole file. Offsets are unsigned. */
@@ -120,7 +122,10 @@ final class FileLocks {
         return replays;
     }
 
-    /** Applies an entry in logarithmic time to a file with several flocks, which are all shared. Returns false if it does not replay. */
+    /**
+     * Applies an entry in logarithmic time to a file with several flocks, which are all shared. Returns false if it
+     * does not replay.
+     */
     private boolean changeSharedFlock(long inode, Lock lock, boolean unlock) {
         Collection<Lock> holders =
                 replayed.compute(inode, (_, locks) -> locks instanceof TreeSet ? locks : sorted(locks));

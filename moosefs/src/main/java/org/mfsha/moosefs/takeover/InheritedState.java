@@ -54,12 +54,15 @@ public final class InheritedState {
      */
     public record Creation(long session, long parent, String name) {}
 
-    /** A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of date. */
+    /**
+     * A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of
+     * date.
+     */
     public record RecentWrite(long chunkId, long inode, long index) {
         /**
-         * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation also
-         * makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the length
-         * itself would hide what the truncating mount has buffered since.
+         * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation
+         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the
+         * length itself would hide what the truncating mount has buffered since.
          */
         public static RecentWrite ofTruncation(long inode, long length) {
             return new RecentWrite(0, inode, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));

@@ -14,8 +14,8 @@ import org.mfsha.moosefs.files.MetadataFile.Section;
 import org.mfsha.moosefs.files.ParsedEntry;
 
 /**
- * Collects upper bounds for the highest inode number, chunk id and session id that a file system has issued, and reserves all lower
- * ones in restored metadata, because mounts and chunkservers may still hold them. Not thread-safe.
+ * Collects upper bounds for the highest inode number, chunk id and session id that a file system has issued, and
+ * reserves all lower ones in restored metadata, because mounts and chunkservers may still hold them. Not thread-safe.
  */
 public final class IssuedIds {
     /** The inode numbers that are reserved for entries that the caller could not provide. */

@@ -27,7 +27,8 @@ public record LostChange(
                 "",
                 Optional.empty(),
                 Optional.empty(),
-                "unknown operation: mfsmaster could not write it to the changelog, for example because the disk was full");
+                "unknown operation: mfsmaster could not write it to the "
+                        + "changelog, for example because the disk was full");
     }
 
     /** Returns a placeholder for an entry that is not described because the report has reached its size limit. */

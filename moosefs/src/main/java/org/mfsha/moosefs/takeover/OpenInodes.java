@@ -30,7 +30,10 @@ final class OpenInodes {
     private final Map<Long, Session> sessions = new HashMap<>();
     private long sizeBytes;
 
-    /** Hash tables of inodes with linear probing, each created at its first use. There is no inode 0: it marks a free slot. */
+    /**
+     * Hash tables of inodes with linear probing, each created at its first use. There is no inode 0: it marks a free
+     * slot.
+     */
     private static final class Session {
         final int[][] tables = new int[TABLES][];
         final int[] counts = new int[TABLES];

@@ -16,8 +16,8 @@ import org.mfsha.moosefs.takeover.InheritedState.Creation;
 /**
  * Remembers which session created the most recent files. Not thread-safe.
  *
- * <p>A CREATE request logs {@code CREATE} and, as the very next entry, {@code ACQUIRE} with the session id (matoclserv.c,
- * matoclserv_fuse_create, 3.0.117 and 4.59.2). No other namespace operation names its session.
+ * <p>A CREATE request logs {@code CREATE} and, as the very next entry, {@code ACQUIRE} with the session id
+ * (matoclserv.c, matoclserv_fuse_create, 3.0.117 and 4.59.2). No other namespace operation names its session.
  */
 final class RecentCreations implements Tracker {
     /**

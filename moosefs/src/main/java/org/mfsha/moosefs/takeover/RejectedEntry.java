@@ -6,8 +6,8 @@ import org.mfsha.moosefs.files.ChangelogEntry;
  * A changelog entry that mfsmaster has refused to replay.
  *
  * @param version its metadata version
- * @param head its timestamp and operation, such as {@code 1798282800|FLOCK}; empty if mfsmaster did not report them. The arguments
- *     are omitted because they contain file names, and status is unauthenticated
+ * @param head its timestamp and operation, such as {@code 1798282800|FLOCK}; empty if mfsmaster did not report them.
+ *     The arguments are omitted because they contain file names, and status is unauthenticated
  * @param reason mfsmaster's error, such as {@code error: 32 (Data mismatch)}
  */
 public record RejectedEntry(long version, String head, String reason) {

@@ -267,8 +267,8 @@ public final class ReplayFilter {
     }
 
     /**
-     * Passes a changelog file through this filter, and replaces the file atomically if an entry must be masked or rewritten. No process may have
-     * it open.
+     * Passes a changelog file through this filter, and replaces the file atomically if an entry must be masked or
+     * rewritten. No process may have it open.
      *
      * @param changelog starts at the version of the metadata file; need not exist
      */
@@ -293,7 +293,9 @@ public final class ReplayFilter {
         return replays;
     }
 
-    /** Rewrites the whole file. The entries up to {@code lastAccepted} have been processed, and all before it replay. */
+    /**
+     * Rewrites the whole file. The entries up to {@code lastAccepted} have been processed, and all before it replay.
+     */
     private void rewrite(Path changelog, long lastAccepted, boolean lastReplays, Observer observer) throws IOException {
         Path temporary = changelog.resolveSibling("masking.tmp"); // No reader can mistake this name for a changelog.
         Files.deleteIfExists(temporary);

@@ -52,8 +52,8 @@ public final class CheckpointDownload {
         /**
          * The checkpoint and the changelogs have been downloaded.
          *
-         * @param checkpoint the complete checkpoint, {@value #CHECKPOINT_NAME}. The changelogs are in the same directory as
-         *     {@code changelog.0.mfs} and {@code changelog.1.mfs}, if the master had them
+         * @param checkpoint the complete checkpoint, {@value #CHECKPOINT_NAME}. The changelogs are in the same
+         *     directory as {@code changelog.0.mfs} and {@code changelog.1.mfs}, if the master had them
          */
         record Complete(MetadataFile checkpoint) implements Result {}
 
@@ -77,7 +77,8 @@ public final class CheckpointDownload {
     }
 
     /**
-     * Like {@link #into(Path, InetSocketAddress, Duration)}, but limits the rate and reports the size of the checkpoint.
+     * Like {@link #into(Path, InetSocketAddress, Duration)}, but limits the rate and reports the size of the
+     * checkpoint.
      *
      * @param sizeListener receives the size in bytes before the transfer starts
      */

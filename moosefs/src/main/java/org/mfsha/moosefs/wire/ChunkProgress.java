@@ -2,14 +2,14 @@ package org.mfsha.moosefs.wire;
 
 /**
  * The master's counts of chunk copies (matoclserv.c, matoclserv_chunks_matrix; chunks.c, chunk_counters_in_progress and
- * chunk_store_chunkcounters). Only chunks that belong to files are counted. An erasure-coded chunk counts as the number of copies
- * that has the same redundancy.
+ * chunk_store_chunkcounters). Only chunks that belong to files are counted. An erasure-coded chunk counts as the number
+ * of copies that has the same redundancy.
  *
  * @param registeredCopies copies that chunkservers have registered, up to each chunk's goal
  * @param expectedCopies the sum of the goals
  * @param endangeredChunks chunks that should have several copies and have one
- * @param registering whether a chunkserver is registering chunks, or did so in the last seconds: up to two with MooseFS 4, up to
- *     five before (matocsserv.c and chunks.c, NEWCHUNKDELAY)
+ * @param registering whether a chunkserver is registering chunks, or did so in the last seconds: up to two with MooseFS
+ *     4, up to five before (matocsserv.c and chunks.c, NEWCHUNKDELAY)
  */
 public record ChunkProgress(long registeredCopies, long expectedCopies, long endangeredChunks, boolean registering) {
     /** The matrix has a row for each goal and a column for each number of copies, both from 0 to 10. */

@@ -59,7 +59,9 @@ public final class MasterProbe implements AutoCloseable {
                 new PacketChannel(openLocally(master, requestTimeout), MAX_PAYLOAD_BYTES), requestTimeout);
     }
 
-    /** Some firewalls admit 127.0.0.1 only to 127.0.0.0/8. They admit the master's own address as part of its network. */
+    /**
+     * Some firewalls admit 127.0.0.1 only to 127.0.0.0/8. They admit the master's own address as part of its network.
+     */
     private static TcpConnection openLocally(InetSocketAddress master, Duration timeout) throws IOException {
         int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
         try {
@@ -72,9 +74,9 @@ public final class MasterProbe implements AutoCloseable {
 
     /**
      * Makes a master on this host, which has just started to listen, safe for clients. Its table of requests that wait
-     * for a chunk is initialized only by a timer of one second or by a disconnection, and an earlier request of that kind
-     * crashes it (matoclserv.c, lwchunkshashtail, 3.0.117 to 4.59.2). The master closes its side of a connection after it
-     * has processed the disconnection.
+     * for a chunk is initialized only by a timer of one second or by a disconnection, and an earlier request of that
+     * kind crashes it (matoclserv.c, lwchunkshashtail, 3.0.117 to 4.59.2). The master closes its side of a connection
+     * after it has processed the disconnection.
      *
      * @return how long clients must still wait for the timer; not positive if the disconnection was observed
      */

@@ -188,7 +188,8 @@ public final class MetaloggerClient implements AutoCloseable {
         if (!loggedUnknownPacket) {
             LOG.log(
                     Level.WARNING,
-                    "ignoring unknown {0} from mfsmaster {1}; further unknown packets on this connection will not be logged",
+                    "ignoring unknown {0} from mfsmaster {1}; further unknown "
+                            + "packets on this connection will not be logged",
                     packet,
                     channel.peer());
             loggedUnknownPacket = true;

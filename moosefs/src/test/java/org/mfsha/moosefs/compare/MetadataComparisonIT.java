@@ -161,24 +161,42 @@ class MetadataComparisonIT {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-                    CREATE(1,dir,2,511,18,0,0,0):2 | CREATE(1,dir,2,448,18,0,0,0):2 | NODE | inode 2: mode is 0700 on this node but 0755 on the leader
-                    CREATE(1,dir,2,511,18,0,0,0):2 | CREATE(1,bin,2,511,18,0,0,0):2 | EDGE | in directory 1, inode 2: name is 'bin' on this node but 'dir' on the leader
-                    CREATE(1,device,5,384,18,0,0,2049):6 | CREATE(1,device,5,384,18,0,0,2050):6 | NODE | inode 6: device is 2050 on this node but 2049 on the leader
-                    SETXATTR(3,user.a,value,0) | SETXATTR(3,user.b,value,0) | XATR | attribute 'user.a' exists only on the leader
-                    SETACL(3,420,0,1,6,4,4,7,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | SETACL(3,420,0,1,6,4,4,5,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | PACL | mask is 05 on this node but 07 on the leader
-                    QUOTA(2,0,19,0,100,1000,1000000,0,0,0,0,0,0) | QUOTA(2,0,19,0,101,1000,1000000,0,0,0,0,0,0) | QUOT | inode 2: inodes (soft) is 101 on this node but 100 on the leader
+                    CREATE(1,dir,2,511,18,0,0,0):2 | CREATE(1,dir,2,448,18,0,0,0):2 | NODE | inode 2: mode is 0700 on \
+                    this node but 0755 on the leader
+                    CREATE(1,dir,2,511,18,0,0,0):2 | CREATE(1,bin,2,511,18,0,0,0):2 | EDGE | in directory 1, inode 2: \
+                    name is 'bin' on this node but 'dir' on the leader
+                    CREATE(1,device,5,384,18,0,0,2049):6 | CREATE(1,device,5,384,18,0,0,2050):6 | NODE | inode 6: \
+                    device is 2050 on this node but 2049 on the leader
+                    SETXATTR(3,user.a,value,0) | SETXATTR(3,user.b,value,0) | XATR | attribute 'user.a' exists only on \
+                    the leader
+                    SETACL(3,420,0,1,6,4,4,7,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | \
+                    SETACL(3,420,0,1,6,4,4,5,1,1,%00%00%03%EA%00%05%00%00%00d%00%04) | PACL | mask is 05 on this node \
+                    but 07 on the leader
+                    QUOTA(2,0,19,0,100,1000,1000000,0,0,0,0,0,0) | QUOTA(2,0,19,0,101,1000,1000000,0,0,0,0,0,0) | QUOT \
+                    | inode 2: inodes (soft) is 101 on this node but 100 on the leader
                     ACQUIRE(2,3) | ACQUIRE(2,2) | OPEN | session 2, open inode 2 exists only on this node
                     FLOCK(3,1,99,W) | FLOCK(3,1,97,W) | FLCK | inode 3, owner 99, session 1 exists only on the leader
-                    POSIXLOCK(3,1,98,W,0,50,4711) | POSIXLOCK(3,1,98,W,0,51,4711) | PLCK | end is 51 on this node but 50 on the leader
-                    CSDBOP(0,2130706434,9422,0) | CSDBOP(0,2130706434,9423,0) | CSDB | chunkserver 127.0.0.2, port 9422 exists only on the leader
-                    SCSET(scA,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | SCSET(scB,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | SCLA | storage class 10: name is 'scB' on this node but 'scA' on the leader
-                    SCSET(scA,1,1,two %28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:65:255),T(1:0:0:255),1,(1:24:0),0,0,C0,C0,FF,FF):5 | SCSET(scA,1,1,two %28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:66:255),T(1:0:0:255),1,(1:24:0),0,0,C0,C0,FF,FF):5 | SCLA | storage class 5: erasure coding for archive is 66 on this node but 65 on the leader
-                    PATADD(*.tmp,4294967295,5,128,6,0,24,8,1) | PATADD(*.tmp,4294967295,5,128,6,0,25,8,1) | PATT | pattern '*.tmp': trash time is 25 on this node but 24 on the leader
+                    POSIXLOCK(3,1,98,W,0,50,4711) | POSIXLOCK(3,1,98,W,0,51,4711) | PLCK | end is 51 on this node but \
+                    50 on the leader
+                    CSDBOP(0,2130706434,9422,0) | CSDBOP(0,2130706434,9423,0) | CSDB | chunkserver 127.0.0.2, port \
+                    9422 exists only on the leader
+                    SCSET(scA,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | \
+                    SCSET(scB,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10 | SCLA | storage class 10: name is 'scB' on \
+                    this node but 'scA' on the leader
+                    SCSET(scA,1,1,two %28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:65:255),T(1:0:0:255),1,(1:24:0),0,0,C0\
+                    ,C0,FF,FF):5 | SCSET(scA,1,1,two \
+                    %28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:66:255),T(1:0:0:255),1,(1:24:0),0,0,C0,C0,FF,FF):5 | \
+                    SCLA | storage class 5: erasure coding for archive is 66 on this node but 65 on the leader
+                    PATADD(*.tmp,4294967295,5,128,6,0,24,8,1) | PATADD(*.tmp,4294967295,5,128,6,0,25,8,1) | PATT | \
+                    pattern '*.tmp': trash time is 25 on this node but 24 on the leader
                     SETSCLASS(9,0,1,5,0):1,0,0 | SETSCLASS(9,0,1,2,0):1,0,0 | CHNK | chunk 1: files is
-                    WRITE(3,1,1,0):2 | WRITE(3,2,1,0):2 | NODE | inode 3: length is 134217728 on this node but 67108864 on the leader
+                    WRITE(3,1,1,0):2 | WRITE(3,2,1,0):2 | NODE | inode 3: length is 134217728 on this node but \
+                    67108864 on the leader
                     UNLOCK(1) | SETVERSION(1,7) | CHNK | chunk 1: version is 7 on this node but 1 on the leader
                     UNLINK(2,nothing):7 | ACCESS(7) | FREE | free inode 7 exists only on the leader
-                    SESADD(#77,1,8,0000,0,0,999,999,1,9,0,4294967295,0x00000000,2130706433,/mnt/b):2 | SESADD(#77,1,8,0000,0,0,999,999,1,9,0,4294967295,0x00000000,2130706433,/mnt/c):2 | SESS | session 2: info is '/mnt/c' on this node but '/mnt/b' on the leader
+                    SESADD(#77,1,8,0000,0,0,999,999,1,9,0,4294967295,0x00000000,2130706433,/mnt/b):2 | \
+                    SESADD(#77,1,8,0000,0,0,999,999,1,9,0,4294967295,0x00000000,2130706433,/mnt/c):2 | SESS | session \
+                    2: info is '/mnt/c' on this node but '/mnt/b' on the leader
                     """)
     void detectsAndDescribesDifferenceCausedByOneReplacedChangelogEntry(
             String entry, String replacement, String section, String expectedMessage) throws Exception {

@@ -80,7 +80,9 @@ class MasterConfigFileTest {
                 .contains("DEBUG");
     }
 
-    /** The UTF-8 encoding of many letters contains the byte 0x85, which is a line terminator for regular expressions. */
+    /**
+     * The UTF-8 encoding of many letters contains the byte 0x85, which is a line terminator for regular expressions.
+     */
     @Test
     void readsDefinitionWithUtf8Comment() {
         assertThat(MasterConfigFile.parse("BACK_LOGS = 7\t# \u00c4\u0085\n").value("BACK_LOGS"))

@@ -241,8 +241,8 @@ class FreeInodeTrackerTest {
     }
 
     /**
-     * Feeds changelog entries to a {@link TakeoverEntries} and returns the planned inode reservations, without chunk and
-     * session entries.
+     * Feeds changelog entries to a {@link TakeoverEntries} and returns the planned inode reservations, without chunk
+     * and session entries.
      */
     private record ReservationPlanner(TakeoverEntries takeoverEntries) {
         void accept(String text) {

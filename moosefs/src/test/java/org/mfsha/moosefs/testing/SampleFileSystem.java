@@ -52,7 +52,8 @@ public final class SampleFileSystem {
             List.of("SCSET(scA,1,W1,K1,A1,1,0,0,1,0,0,0,1,0,0,0,1,0,0,0):10");
 
     private static final List<String> MOOSEFS_4_OPERATIONS = List.of(
-            "SCSET(scA,1,1,two %28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:65:255),T(1:0:0:255),1,(1:24:0),0,0,C0,C0,FF,FF):5",
+            "SCSET(scA,1,1,two "
+                    + "%28copies%29,0,0,C(0:0:0),K(2:0:255),A(1:0:65:255),T(1:0:0:255),1,(1:24:0),0,0,C0,C0,FF,FF):5",
             "PATADD(*.tmp,4294967295,5,128,6,0,24,8,1)",
             "CREATE(1,other,1,420,18,0,0,0):8",
             "SNAPSHOT(3,1,copy,0,72,0,[0],18):9,0,0,0,0,1",

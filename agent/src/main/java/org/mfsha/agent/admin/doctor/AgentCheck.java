@@ -41,7 +41,8 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                 : new Finding(
                         ProblemId.AGENT_NOT_STARTED,
                         "the agent has not run on this node yet",
-                        "the clocks, keys and settings of the other nodes can only be checked while the agents are running",
+                        "the clocks, keys and settings of the other nodes can "
+                                + "only be checked while the agents are running",
                         "fix all critical findings, then run `systemctl enable --now mfsha`");
     }
 

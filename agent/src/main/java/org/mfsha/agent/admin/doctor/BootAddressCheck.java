@@ -72,7 +72,8 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
                 .map(file -> new Finding(
                         ProblemId.VIRTUAL_IP_AT_BOOT,
                         file + " assigns the virtual IP " + virtualIp.getHostAddress() + " to this host at boot",
-                        "after a reboot two hosts would have the virtual IP, and clients could reach the wrong one until the agent removes it",
+                        "after a reboot two hosts would have the virtual IP, and clients "
+                                + "could reach the wrong one until the agent removes it",
                         "remove the address from that file, but do not remove it from the interface yet"))
                 .toList();
     }

@@ -19,7 +19,8 @@ import org.mfsha.moosefs.wire.ChunkserverList;
  * @param host its {@code MASTER_HOST}
  * @param resolved the address to which {@code host} resolves on this host
  * @param virtualIp the virtual IP, if it is configured on this node
- * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is the leader
+ * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is
+ *     the leader
  * @param dataPort its {@code CSSERV_LISTEN_PORT}, if set
  * @param skipsFsync whether it is a chunkserver without {@code HDD_FSYNC_BEFORE_CLOSE}, which is off by default
  *     (hddspacemgr.c, 3.0.117 to 4.59.2)
@@ -94,14 +95,16 @@ public record ChunkserverConfigCheck(
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
-                    "after a takeover this service takes up to that long to reconnect, and all writes wait for a chunkserver until then",
+                    "after a takeover this service takes up to that long to "
+                            + "reconnect, and all writes wait for a chunkserver until then",
                     "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
         }
         dataPort.filter(port -> !port.equals(Integer.toString(ChunkserverList.DEFAULT_PORT)))
                 .ifPresent(port -> findings.add(new Finding(
                         ProblemId.CHUNKSERVER_PORT,
                         cfg + " has CSSERV_LISTEN_PORT = " + port,
-                        "if this host is lost, the other nodes do not reset their connections to that port, and writes can wait for 80 s",
+                        "if this host is lost, the other nodes do not reset their "
+                                + "connections to that port, and writes can wait for 80 s",
                         "use the default port " + ChunkserverList.DEFAULT_PORT
                                 + " for a chunkserver on a node, then restart it")));
         if (skipsFsync) {
@@ -116,7 +119,8 @@ public record ChunkserverConfigCheck(
             findings.add(new Finding(
                     ProblemId.BIND_HOST_MISSING,
                     cfg + " does not set BIND_HOST",
-                    "while this host is the leader, this service connects from the virtual IP, so the next leader sees it under a different address",
+                    "while this host is the leader, this service connects from the virtual "
+                            + "IP, so the next leader sees it under a different address",
                     "set BIND_HOST in that file to this host's own address, then restart the service"));
         }
         return List.copyOf(findings);

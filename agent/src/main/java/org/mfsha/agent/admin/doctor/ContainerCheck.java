@@ -55,13 +55,15 @@ record ContainerCheck(Optional<Path> quota, boolean synchronous) implements Chec
         quota.ifPresent(file -> findings.add(new Finding(
                 ProblemId.CPU_QUOTA,
                 "this container has a CPU quota (" + file + ")",
-                "when the quota is used up, the agent and the guard stall, which can cause a takeover and delays the fencing of mfsmaster",
+                "when the quota is used up, the agent and the guard stall, which can "
+                        + "cause a takeover and delays the fencing of mfsmaster",
                 "remove the CPU limit, and use a CPU weight or a set of CPUs instead")));
         if (!synchronous) {
             findings.add(new Finding(
                     ProblemId.CONTAINER_NOT_SYNCHRONOUS,
                     "this candidate runs in a container, and SYNCHRONOUS is off",
-                    "if the container is paused as the leader, it can acknowledge changes after another node has taken over, and these changes are lost",
+                    "if the container is paused as the leader, it can acknowledge changes "
+                            + "after another node has taken over, and these changes are lost",
                     "set SYNCHRONOUS = on on every candidate; see " + Guide.CONTAINERS.path()));
         }
         return List.copyOf(findings);

@@ -62,7 +62,9 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
         return Optional.of(new ContainerExportsCheck(SettingsFile.EXPORTS.path(cfg), entries, localAddresses, mounts));
     }
 
-    /** Reads the connections of each network namespace once. On a standby, the host's own namespace does not list them. */
+    /**
+     * Reads the connections of each network namespace once. On a standby, the host's own namespace does not list them.
+     */
     private static List<Mount> mounts(HostedNetworks networks, InetSocketAddress master) throws IOException {
         if (networks.subnets().isEmpty()) {
             return List.of();

@@ -46,7 +46,8 @@ public record EmergencySavesCheck(List<Path> files) implements Check {
                         ProblemId.EMERGENCY_METADATA,
                         "mfsmaster could not save its metadata to its data directory and instead wrote "
                                 + ByteSize.format(file.toFile().length()) + " to " + file,
-                        "the disk was full, or mfsmaster's user did not own the directory; mfsha does not need this file",
+                        "the disk was full, or mfsmaster's user did not own the "
+                                + "directory; mfsha does not need this file",
                         "free up space in DATA_PATH, wait until there is a hot standby, then run: rm " + file))
                 .toList();
     }

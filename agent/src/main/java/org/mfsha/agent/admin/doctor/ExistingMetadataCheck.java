@@ -53,12 +53,13 @@ public record ExistingMetadataCheck(
     @Override
     public List<Finding> findings() {
         if (!permitted && masterRunning) {
-            return List.of(
-                    new Finding(
-                            ProblemId.UNMANAGED_MASTER,
-                            "an unmanaged mfsmaster is running on this node, which may not import it",
-                            "only the node on which `mfsha init` was run can adopt a running mfsmaster, and this node does not vote while that process is running",
-                            "run `mfsha init --import` if this mfsmaster is the file system's current master; otherwise stop it"));
+            return List.of(new Finding(
+                    ProblemId.UNMANAGED_MASTER,
+                    "an unmanaged mfsmaster is running on this node, which may not import it",
+                    "only the node on which `mfsha init` was run can adopt a running "
+                            + "mfsmaster, and this node does not vote while that process is running",
+                    "run `mfsha init --import` if this mfsmaster is the file "
+                            + "system's current master; otherwise stop it"));
         }
         if (!permitted && hasSavedMetadata) {
             return List.of(new Finding(

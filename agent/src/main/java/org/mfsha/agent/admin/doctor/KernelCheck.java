@@ -29,12 +29,12 @@ public record KernelCheck(boolean nonlocalBind, Map<KernelFeature, String> missi
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
         if (nonlocalBind) {
-            findings.add(
-                    new Finding(
-                            ProblemId.NONLOCAL_BIND,
-                            "net.ipv4.ip_nonlocal_bind is 1 on this host",
-                            "mfsmaster could listen on the virtual IP while this host does not hold it",
-                            "run `sysctl -w net.ipv4.ip_nonlocal_bind=0`, and check /etc/sysctl.d for a file that enables the setting"));
+            findings.add(new Finding(
+                    ProblemId.NONLOCAL_BIND,
+                    "net.ipv4.ip_nonlocal_bind is 1 on this host",
+                    "mfsmaster could listen on the virtual IP while this host does not hold it",
+                    "run `sysctl -w net.ipv4.ip_nonlocal_bind=0`, and check "
+                            + "/etc/sysctl.d for a file that enables the setting"));
         }
         missing.forEach((feature, error) -> findings.add(feature.finding(error)));
         return List.copyOf(findings);

@@ -137,7 +137,8 @@ public enum KernelFeature {
                 new Finding(
                         ProblemId.PROXY_UNSUPPORTED,
                         "the recovery proxy cannot use the clients' addresses" + cause,
-                        "after a takeover by this node, clients stall until all chunks are registered, and concurrent appends can overwrite each other",
+                        "after a takeover by this node, clients stall until all chunks are "
+                                + "registered, and concurrent appends can overwrite each other",
                         "run `modprobe nft_ct`, or use a kernel with CONFIG_NFT_CT and CONFIG_IP_MULTIPLE_TABLES");
             case PACKET_QUEUE ->
                 new Finding(

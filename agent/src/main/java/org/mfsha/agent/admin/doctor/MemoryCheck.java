@@ -53,12 +53,13 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
                     "plan to add memory"));
         }
         if (forkMayFail) {
-            findings.add(
-                    new Finding(
-                            ProblemId.FORK_MAY_FAIL,
-                            "mfsmaster uses about half of this host's memory or more, and vm.overcommit_memory is not 1",
-                            "the kernel may refuse the fork for the hourly metadata save; mfsmaster then saves in the foreground, which blocks all clients",
-                            "run `sysctl -w vm.overcommit_memory=1`, as MooseFS recommends, and add the setting to /etc/sysctl.d"));
+            findings.add(new Finding(
+                    ProblemId.FORK_MAY_FAIL,
+                    "mfsmaster uses about half of this host's memory or " + "more, and vm.overcommit_memory is not 1",
+                    "the kernel may refuse the fork for the hourly metadata save; "
+                            + "mfsmaster then saves in the foreground, which blocks all clients",
+                    "run `sysctl -w vm.overcommit_memory=1`, as MooseFS "
+                            + "recommends, and add the setting to /etc/sysctl.d"));
         }
         return List.copyOf(findings);
     }

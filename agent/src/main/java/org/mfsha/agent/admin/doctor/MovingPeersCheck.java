@@ -6,8 +6,9 @@ import java.util.List;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
- * Finds chunkservers and mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's host if the
- * virtual IP is routed, or is the primary address of its subnet, as it is after the adoption of a master with one address.
+ * Finds chunkservers and mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's
+ * host if the virtual IP is routed, or is the primary address of its subnet, as it is after the adoption of a master
+ * with one address.
  */
 record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) implements Check {
     @Override
@@ -30,7 +31,8 @@ record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) imp
             findings.add(new Finding(
                     ProblemId.MOUNT_USES_VIRTUAL_IP,
                     "a mount on the master's host connects from the virtual IP",
-                    "it loses that address in the next takeover, waits for a timeout, and fails unless the exports allow its new address",
+                    "it loses that address in the next takeover, waits for a timeout, "
+                            + "and fails unless the exports allow its new address",
                     "allow that host's own address in mfsexports.cfg, and mount again with `-o mfsbind=ADDRESS`"));
         }
         return List.copyOf(findings);

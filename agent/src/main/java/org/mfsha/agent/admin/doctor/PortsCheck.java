@@ -13,8 +13,8 @@ import org.mfsha.linux.net.Listeners.Listener;
  *
  * @param listeners the processes that listen on these ports
  * @param agentPort the agent's port
- * @param unmanagedMasterPid the PID of the unmanaged mfsmaster that runs in MASTER_DATA_PATH and is to be adopted; it is allowed
- *     to hold its ports
+ * @param unmanagedMasterPid the PID of the unmanaged mfsmaster that runs in MASTER_DATA_PATH and is to be adopted; it
+ *     is allowed to hold its ports
  */
 public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong unmanagedMasterPid) implements Check {
     public PortsCheck {
@@ -44,12 +44,13 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
             String ports = conflicting.stream()
                     .map(listener -> Integer.toString(listener.port()))
                     .collect(Collectors.joining(", "));
-            findings.add(
-                    new Finding(
-                            ProblemId.MASTER_PORTS_IN_USE,
-                            "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
-                            "mfsha needs these ports for its own mfsmaster, and it cannot adopt that process because it is not an mfsmaster running in MASTER_DATA_PATH",
-                            "stop the process (`systemctl mask --now moosefs-master`), or correct MASTER_DATA_PATH if the process is the file system's current master"));
+            findings.add(new Finding(
+                    ProblemId.MASTER_PORTS_IN_USE,
+                    "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
+                    "mfsha needs these ports for its own mfsmaster, and it cannot adopt that "
+                            + "process because it is not an mfsmaster running in MASTER_DATA_PATH",
+                    "stop the process (`systemctl mask --now moosefs-master`), or correct "
+                            + "MASTER_DATA_PATH if the process is the file system's current master"));
         }
         return List.copyOf(findings);
     }

@@ -34,7 +34,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
             findings.add(new Finding(
                     ProblemId.FOREGROUND_SAVE,
                     "the serving mfsmaster could not save its metadata in the background",
-                    "all clients were blocked while it saved in the foreground, and will be blocked again at the next save",
+                    "all clients were blocked while it saved in the "
+                            + "foreground, and will be blocked again at the next save",
                     "add memory to its host, or allow memory overcommit there with `sysctl vm.overcommit_memory=1`"));
         }
         String missing = chunkservers.servers().stream()
@@ -52,7 +53,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
             findings.add(new Finding(
                     ProblemId.CHUNKS_ENDANGERED,
                     endangeredChunks + " chunks that should have several copies have only one",
-                    "clients that need these chunks will block or get errors if the chunkserver with the only copy is restarted or fails",
+                    "clients that need these chunks will block or get errors if the "
+                            + "chunkserver with the only copy is restarted or fails",
                     "wait until MooseFS has replicated them before you restart a chunkserver"));
         }
         Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
@@ -84,7 +86,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
                         + ": " + String.join(", ", serversNext ? servers : hosts),
                 "they still work, but mfsmaster may not use features that they lack, such as erasure coding",
                 serversNext
-                        ? "upgrade them one at a time, each only when all other chunkservers are connected and every chunk has all its copies; then upgrade the clients"
+                        ? "upgrade them one at a time, each only when all other chunkservers are "
+                                + "connected and every chunk has all its copies; then upgrade the clients"
                         : "upgrade them when convenient"));
     }
 

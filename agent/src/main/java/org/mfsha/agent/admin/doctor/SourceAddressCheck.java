@@ -52,7 +52,8 @@ record SourceAddressCheck(List<String> refused) implements Check {
                         ProblemId.SOURCE_ADDRESS_REFUSED,
                         "mfssupervisor connects to another candidate from " + source
                                 + ", which is not this node's address",
-                        "the leader refuses its requests to save the metadata, so a verification has to use the hourly save",
+                        "the leader refuses its requests to save the metadata, so "
+                                + "a verification has to use the hourly save",
                         "add " + source
                                 + " to METALOGGERS in mfsha.cfg on every candidate, and run `mfsha reload` there"))
                 .toList();

@@ -17,7 +17,8 @@ import org.mfsha.moosefs.config.MasterPorts;
 
 /**
  * Finds the clients and chunkservers that connect to an unmanaged mfsmaster on this host through an address other than
- * the virtual IP. An mfsmaster started by mfsha accepts them only on the virtual IP, so they would hang after the adoption. Also finds the metaloggers that the firewall would then refuse.
+ * the virtual IP. An mfsmaster started by mfsha accepts them only on the virtual IP, so they would hang after the
+ * adoption. Also finds the metaloggers that the firewall would then refuse.
  *
  * @param peers one line per peer, such as {@code client 10.0.0.7 connects to 10.0.0.1}
  */
@@ -79,14 +80,14 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
     public List<Finding> findings() {
         return peers.isEmpty()
                 ? List.of()
-                : List.of(
-                        new Finding(
-                                ProblemId.PEERS_STRANDED,
-                                "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
-                                        + ", or some metaloggers are not listed in METALOGGERS",
-                                "they will hang after the adoption, because mfsmaster then listens only on the virtual IP:\n"
-                                        + String.join("\n", peers),
-                                "remount these clients with -H " + virtualIp.getHostAddress()
-                                        + ", and set MASTER_HOST on these chunkservers to the same address; add these metaloggers to METALOGGERS in mfsha.cfg"));
+                : List.of(new Finding(
+                        ProblemId.PEERS_STRANDED,
+                        "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
+                                + ", or some metaloggers are not listed in METALOGGERS",
+                        "they will hang after the adoption, because mfsmaster "
+                                + "then listens only on the virtual IP:\n" + String.join("\n", peers),
+                        "remount these clients with -H " + virtualIp.getHostAddress()
+                                + ", and set MASTER_HOST on these chunkservers to the same address; "
+                                + "add these metaloggers to METALOGGERS in mfsha.cfg"));
     }
 }

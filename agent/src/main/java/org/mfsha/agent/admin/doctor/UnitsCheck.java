@@ -129,8 +129,8 @@ public record UnitsCheck(
         if (masterStartsAfterRemoval) {
             findings.add(new Finding(
                     ProblemId.MASTER_UNIT_UNMASKED,
-                    "systemd would start an mfsmaster on this host once mfsha is disabled or removed, because DATA_PATH is not "
-                            + DEFAULT_DATA_PATH,
+                    "systemd would start an mfsmaster on this host once mfsha is "
+                            + "disabled or removed, because DATA_PATH is not " + DEFAULT_DATA_PATH,
                     "that mfsmaster would serve outdated metadata",
                     mask(MASTER_UNIT)));
         }

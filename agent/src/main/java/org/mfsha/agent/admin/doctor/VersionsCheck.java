@@ -70,7 +70,8 @@ public record VersionsCheck(
                                 ProblemId.MOOSEFS_OUTDATED,
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
-                                "an older mfsmaster cannot read the metadata of a newer one, so these nodes cannot take over",
+                                "an older mfsmaster cannot read the metadata of a "
+                                        + "newer one, so these nodes cannot take over",
                                 "install MooseFS " + leaderVersion
                                         + " on these nodes; the agent loads the new version automatically"))));
         if (findings.isEmpty()) {
@@ -96,7 +97,8 @@ public record VersionsCheck(
                 ProblemId.MOOSEFS_UPGRADE,
                 "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
                         + ", which is already running on " + upgraded,
-                "the upgrade cannot be rolled back once an upgraded node becomes the leader, because older versions cannot read its metadata",
+                "the upgrade cannot be rolled back once an upgraded node becomes the "
+                        + "leader, because older versions cannot read its metadata",
                 remaining
                         .map(others -> "install " + version + " on " + others + " next")
                         .orElse("run `mfsha switchover " + upgraded.split(",", 2)[0] + "`, then install " + version
@@ -114,12 +116,12 @@ public record VersionsCheck(
                 .orElse("");
         return untestedNodes.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        new Finding(
-                                ProblemId.MOOSEFS_UNTESTED,
-                                subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
-                                "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
-                                "check for a newer mfsha release, and test this combination on a non-production cluster first"));
+                : Optional.of(new Finding(
+                        ProblemId.MOOSEFS_UNTESTED,
+                        subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
+                        "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
+                        "check for a newer mfsha release, and test this "
+                                + "combination on a non-production cluster first"));
     }
 
     private static Optional<String> names(Map<String, MooseVersion> versions, Predicate<MooseVersion> filter) {

@@ -33,12 +33,13 @@ record VoterStateCheck(Path dataPath, String fileSystem) implements Check {
     @Override
     public List<Finding> findings() {
         return IN_MEMORY.contains(fileSystem)
-                ? List.of(
-                        new Finding(
-                                ProblemId.VOTER_STATE_VOLATILE,
-                                dataPath + " is on an in-memory file system (" + fileSystem + ")",
-                                "this node would lose its voter state on reboot, which could allow two masters to serve at the same time",
-                                "stop the agent, move the directory to a disk, and set DATA_PATH in mfsha.cfg to the new location"))
+                ? List.of(new Finding(
+                        ProblemId.VOTER_STATE_VOLATILE,
+                        dataPath + " is on an in-memory file system (" + fileSystem + ")",
+                        "this node would lose its voter state on reboot, which "
+                                + "could allow two masters to serve at the same time",
+                        "stop the agent, move the directory to a disk, and set "
+                                + "DATA_PATH in mfsha.cfg to the new location"))
                 : List.of();
     }
 }

@@ -9,30 +9,41 @@ public enum HookType {
     LEADER_START(
             "leader",
             "start",
-            "Runs when this node's mfsmaster starts serving after a takeover, a switchover, an adoption or the first start. Runs again if no other host has been connected to mfsmaster for ten seconds, and then at increasing intervals. The hook is killed if this node is no longer allowed to serve."),
+            "Runs when this node's mfsmaster starts serving after a takeover, a switchover, an adoption or "
+                    + "the first start. Runs again if no other host has been connected to mfsmaster for ten seconds, "
+                    + "and then at increasing intervals. The hook is killed if this node is no longer allowed to "
+                    + "serve."),
     LEADER_STOP(
             "leader",
             "stop",
-            "Runs when this node's mfsmaster stops serving. Also runs each time the agent starts, because the host may have crashed while it was the leader. Does not run while an expired lease may still be renewed."),
+            "Runs when this node's mfsmaster stops serving. Also runs each time the agent starts, because "
+                    + "the host may have crashed while it was the leader. Does not run while an expired lease may "
+                    + "still be renewed."),
     REDUNDANCY_LOST("redundancy", "lost", "Runs on the leader when there has been no hot standby for ten seconds."),
     REDUNDANCY_RESTORED(
             "redundancy",
             "restored",
-            "Runs on the leader when a hot standby is available. Every new leader reports either `redundancy lost` or `redundancy restored`."),
+            "Runs on the leader when a hot standby is available. Every new leader "
+                    + "reports either `redundancy lost` or `redundancy restored`."),
     SYNCHRONOUS_LOST(
             "synchronous",
             "lost",
-            "Runs on the leader when `SYNCHRONOUS` is enabled but there has been no synchronous standby for ten seconds. If the leader's host fails in this state, its most recent changes are lost."),
+            "Runs on the leader when `SYNCHRONOUS` is enabled but there has been no synchronous standby "
+                    + "for ten seconds. If the leader's host fails in this state, its most recent changes are lost."),
     SYNCHRONOUS_RESTORED(
             "synchronous", "restored", "Runs on the leader when a synchronous standby has every acknowledged change."),
     BEFORE_SWITCHOVER(
             "before-switchover",
             "check",
-            "Runs on the leader before a planned switchover: for `mfsha switchover`, a failback, or maintenance mode. If a hook fails, the switchover is refused, and the last line that the hook printed is shown as the reason. Does not run before an automatic takeover, when the agent shuts down, or with `ELECTION = external`."),
+            "Runs on the leader before a planned switchover: for `mfsha switchover`, a failback, or "
+                    + "maintenance mode. If a hook fails, the switchover is refused, and the last line that the hook "
+                    + "printed is shown as the reason. Does not run before an automatic takeover, when the agent "
+                    + "shuts down, or with `ELECTION = external`."),
     BEFORE_MAINTENANCE(
             "before-maintenance",
             "check",
-            "Runs on a node when an operator runs `mfsha maintenance NODE on` for it. If a hook fails, the command is refused.");
+            "Runs on a node when an operator runs `mfsha maintenance NODE "
+                    + "on` for it. If a hook fails, the command is refused.");
 
     private final String directory;
     private final String argument;

@@ -10,8 +10,9 @@ public enum HookVariable {
     MFSHA_INTERFACE("network interface to which the virtual IP is assigned"),
     MFSHA_EVENT("hook directory and argument, for example `leader start`"),
     MFSHA_EPOCH("epoch that the event refers to; 0 for the `leader stop` event at agent startup"),
-    MFSHA_REASON(
-            "for `start`, the takeover reason as shown by `mfsha history`; for `stop`, one of switchover, master-lost, lease-lost, agent-started or agent-stopped; for `check`, switchover or maintenance; otherwise empty"),
+    MFSHA_REASON("for `start`, the takeover reason as shown by `mfsha history`; for `stop`, one of switchover, "
+            + "master-lost, lease-lost, agent-started or agent-stopped; for `check`, switchover or "
+            + "maintenance; otherwise empty"),
     MFSHA_PREVIOUS_LEADER("for `start`, the previous leader; empty if there was none"),
     MFSHA_TARGET("for `check`, the node that is to become the leader; empty if none was specified");
 

@@ -22,7 +22,8 @@ final class AgentMetrics {
     static final List<Metric> ALL = List.of(
             gauge(
                     "mfsha_core_idle_seconds",
-                    "Time since the core thread, which makes the election decisions, was last active. It normally runs at least every 0.25 s.",
+                    "Time since the core thread, which makes the election decisions, was "
+                            + "last active. It normally runs at least every 0.25 s.",
                     snapshot -> snapshot.coreIdleMillis() / Metrics.MILLIS_PER_SECOND),
             counter(
                     "mfsha_messages_sent_total",
@@ -38,7 +39,8 @@ final class AgentMetrics {
                     snapshot -> snapshot.transport().sendFailures()),
             counters(
                     "mfsha_messages_rejected_total",
-                    "Received datagrams that were dropped, by reason. The reason undecryptable indicates a different cluster key or an unknown sender.",
+                    "Received datagrams that were dropped, by reason. The reason "
+                            + "undecryptable indicates a different cluster key or an unknown sender.",
                     snapshot -> Stream.of(DropReason.values())
                             .map(reason ->
                                     Sample.of(rejected(snapshot, reason)).withLabel("reason", RecordJson.label(reason)))
@@ -50,11 +52,13 @@ final class AgentMetrics {
             gauges("mfsha_archive_files", "Number of files in the archive.", ofArchive(ArchiveStatus::files)),
             gauges(
                     "mfsha_archive_last_success_timestamp_seconds",
-                    "Unix time at which all pending files were last archived. A candidate checks for pending files every ten seconds.",
+                    "Unix time at which all pending files were last archived. A "
+                            + "candidate checks for pending files every ten seconds.",
                     ofArchive(archive -> archive.lastArchivedMillis() / Metrics.MILLIS_PER_SECOND)),
             gauges(
                     "mfsha_verify_result",
-                    "Result of the latest verification of this node's replica against the leader's metadata: 1 for the result that occurred, 0 for the others.",
+                    "Result of the latest verification of this node's replica against the "
+                            + "leader's metadata: 1 for the result that occurred, 0 for the others.",
                     ofVerification(last -> RESULTS.stream()
                             .map(result ->
                                     Sample.of(result == last.result()).withLabel("result", RecordJson.label(result)))

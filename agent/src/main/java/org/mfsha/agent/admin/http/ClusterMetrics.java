@@ -23,7 +23,8 @@ final class ClusterMetrics {
     static final List<Metric> ALL = List.of(
             gauges(
                     "mfsha_info",
-                    "Always 1. The labels contain the node name, the node kind (candidate, witness or remote) and the mfsha version.",
+                    "Always 1. The labels contain the node name, the node kind "
+                            + "(candidate, witness or remote) and the mfsha version.",
                     snapshot -> List.of(Sample.of(1)
                             .withLabel("node", snapshot.status().node())
                             .withLabel("kind", snapshot.self().kind())
@@ -38,7 +39,8 @@ final class ClusterMetrics {
                     snapshot -> oneIf(snapshot.isHotStandby())),
             gauges(
                     "mfsha_degraded",
-                    "1 if this node is degraded for the given cause, otherwise 0. A takeover by a degraded node, or one that needs its vote, would be slow or harm clients.",
+                    "1 if this node is degraded for the given cause, otherwise 0. A takeover by a "
+                            + "degraded node, or one that needs its vote, would be slow or harm clients.",
                     snapshot -> Stream.of(ProblemId.values())
                             .filter(id -> id.scope() == Scope.DEGRADATION)
                             .map(cause -> Sample.of(oneIf(snapshot.self().degradations().stream()
@@ -48,13 +50,15 @@ final class ClusterMetrics {
                             .toList()),
             gauges(
                     "mfsha_replication_lag_entries",
-                    "Number of changelog entries by which this node is behind the leader. Absent while no leader is reachable.",
+                    "Number of changelog entries by which this node is behind "
+                            + "the leader. Absent while no leader is reachable.",
                     snapshot -> snapshot.self().lagEntries().stream()
                             .map(Sample::of)
                             .toList()),
             gauge(
                     "mfsha_lease_remaining_seconds",
-                    "Time until this node's leader lease expires unless it is renewed. 0 if this node is not the leader.",
+                    "Time until this node's leader lease expires unless it is "
+                            + "renewed. 0 if this node is not the leader.",
                     snapshot -> snapshot.status().leaseRemainingMillis() / Metrics.MILLIS_PER_SECOND),
             gauge(
                     "mfsha_epoch",
@@ -70,7 +74,8 @@ final class ClusterMetrics {
                             / Metrics.MILLIS_PER_SECOND),
             gauges(
                     "mfsha_synchronous_standbys",
-                    "Number of synchronous standbys, which have every acknowledged change. Absent if SYNCHRONOUS is off.",
+                    "Number of synchronous standbys, which have every "
+                            + "acknowledged change. Absent if SYNCHRONOUS is off.",
                     snapshot -> snapshot.status().synchronous().stream()
                             .map(sync -> Sample.of(sync.standbys().size()))
                             .toList()),
@@ -94,7 +99,8 @@ final class ClusterMetrics {
                             .toList()),
             gauges(
                     "mfsha_synchronous_wait_seconds",
-                    "Time that replies to clients waited on this leader for the synchronous standbys, averaged over five seconds.",
+                    "Time that replies to clients waited on this leader for the "
+                            + "synchronous standbys, averaged over five seconds.",
                     snapshot -> snapshot.status().synchronous().flatMap(SynchronousStatus::waitMicros).stream()
                             .map(micros -> Sample.of(micros / 1e6))
                             .toList()),
@@ -114,7 +120,8 @@ final class ClusterMetrics {
                     ofPeers(peer -> Optional.of(oneIf(peer.reachable())))),
             gauges(
                     "mfsha_peer_replication_lag_entries",
-                    "Number of changelog entries by which the peer is behind the leader, based on a report that is up to 0.5 s old.",
+                    "Number of changelog entries by which the peer is behind the "
+                            + "leader, based on a report that is up to 0.5 s old.",
                     ofPeers(peer ->
                             peer.lagEntries().filter(_ -> peer.reachable()).map(Long::doubleValue))),
             gauges(

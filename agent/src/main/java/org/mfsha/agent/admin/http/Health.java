@@ -105,7 +105,10 @@ final class Health {
                 self.name() + " is a witness and can reach " + reachable + " of " + nodes + " nodes");
     }
 
-    /** Checks that this node can persist votes and is fulfilling its role as leader, hot standby, witness or remote standby. */
+    /**
+     * Checks that this node can persist votes and is fulfilling its role as leader, hot standby, witness or remote
+     * standby.
+     */
     static Result ready(Snapshot snapshot, Optional<Long> maxLag) {
         if (snapshot.diskProblem().isPresent()) {
             return Result.fail(snapshot.diskProblem().get());

@@ -20,7 +20,8 @@ final class RecoveryMetrics {
                     value(recovery -> recovery.active() ? 1 : 0)),
             gauges(
                     "mfsha_recovery_duration_seconds",
-                    "Time since the leader's mfsmaster started listening, or the total duration once the recovery has completed.",
+                    "Time since the leader's mfsmaster started listening, or the "
+                            + "total duration once the recovery has completed.",
                     seconds(recovery -> Optional.of(recovery.elapsedMillis()))),
             gauges(
                     "mfsha_recovery_registration_duration_seconds",
@@ -64,7 +65,8 @@ final class RecoveryMetrics {
                     value(recovery -> (double) recovery.delayedRequestsTotal())),
             counters(
                     "mfsha_recovery_resolved_creates_total",
-                    "Resent create requests that the recovery proxy has answered with their original result since the latest takeover.",
+                    "Resent create requests that the recovery proxy has answered "
+                            + "with their original result since the latest takeover.",
                     value(RecoveryStatus::resolvedCreates)),
             gauges(
                     "mfsha_recovery_proxy_failed",

@@ -42,7 +42,8 @@ final class TakeoverMetrics {
                     ofLast(TakeoverMetrics::phases)),
             gauges(
                     "mfsha_last_takeover_lost_changes",
-                    "Number of changes known to have been lost in the latest takeover. 0 if the new leader is guaranteed to have every acknowledged change.",
+                    "Number of changes known to have been lost in the latest takeover. 0 if the "
+                            + "new leader is guaranteed to have every acknowledged change.",
                     ofLast(last -> List.of(Sample.of(last.hasAllAcked() ? 0 : (double) last.lostCount())))));
 
     private TakeoverMetrics() {}

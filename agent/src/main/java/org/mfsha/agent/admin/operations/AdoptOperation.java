@@ -33,7 +33,8 @@ import org.mfsha.core.replica.Eligibility.Reason;
 public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** The error message on a host that has no mfsmaster to adopt. */
     public static final String NO_UNMANAGED_MASTER =
-            "no unmanaged mfsmaster is running on this host: run this command on the host of the existing master. If that master has been stopped, its files are adopted automatically";
+            "no unmanaged mfsmaster is running on this host: run this command on the host of the "
+                    + "existing master. If that master has been stopped, its files are adopted automatically";
 
     /** Covers an election with all nodes reachable, and the adoption itself. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -110,8 +111,8 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     private void requireUneditedConfig() throws OperationException {
         try {
             if (configSync.hasUnappliedEdits()) {
-                throw new OperationException(
-                        "could not adopt mfsmaster: the MooseFS configuration files were edited after this agent started; run `mfsha apply` first");
+                throw new OperationException("could not adopt mfsmaster: the MooseFS configuration files were "
+                        + "edited after this agent started; run `mfsha apply` first");
             }
         } catch (IOException e) {
             throw new OperationException("could not adopt mfsmaster: " + e.getMessage());

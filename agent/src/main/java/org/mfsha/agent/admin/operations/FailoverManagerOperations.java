@@ -30,7 +30,8 @@ public final class FailoverManagerOperations {
 
     /**
      * @param pollVirtualIp reports to the core whether this host has the virtual IP
-     * @param unmanagedMasterServes returns whether an unmanaged mfsmaster is serving on this host, which a promotion would adopt
+     * @param unmanagedMasterServes returns whether an unmanaged mfsmaster is serving on this host, which a promotion
+     *     would adopt
      * @param promotion the time allowed for a promotion, excluding the fetching of changelog entries
      */
     public FailoverManagerOperations(

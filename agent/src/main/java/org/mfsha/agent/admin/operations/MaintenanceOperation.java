@@ -93,7 +93,8 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
         core.notifySelfChanged();
         core.await(view -> !view.localStatus().hot(), TIMEOUT);
         return switchoverResult + self()
-                + " is in maintenance mode: it still replicates and votes, but will not become the leader until you run `mfsha maintenance "
+                + " is in maintenance mode: it still replicates and votes, but will "
+                + "not become the leader until you run `mfsha maintenance "
                 + self() + " off`"
                 + (hasHotStandby.getAsBoolean() || !switchoverResult.isEmpty()
                         ? ""

@@ -69,14 +69,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     @Override
     public NodeId targetNode(Api.MemberChange request) throws OperationException {
         if (members.cluster().isExternal()) {
-            throw new OperationException(
-                    "the membership cannot be changed online with ELECTION = external: stop all agents, change CANDIDATES on every node, then start the agents");
+            throw new OperationException("the membership cannot be changed online with ELECTION = external: stop all "
+                    + "agents, change CANDIDATES on every node, then start the agents");
         }
         return core.view()
                 .leader()
-                .orElseThrow(
-                        () -> new OperationException(
-                                "there is no leader, and only a leader can change the membership: see `mfsha status` for the reason"));
+                .orElseThrow(() -> new OperationException("there is no leader, and only a leader can change the "
+                        + "membership: see `mfsha status` for the reason"));
     }
 
     @Override
@@ -206,9 +205,8 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {
-            throw new OperationException(
-                    node.name()
-                            + " belongs to a cluster that was superseded: move its DATA_PATH out of the way, and set it up again under a new name");
+            throw new OperationException(node.name() + " belongs to a cluster that was superseded: move its DATA_PATH "
+                    + "out of the way, and set it up again under a new name");
         }
         NodeKind kind =
                 role == Role.WITNESS ? NodeKind.WITNESS : role == Role.REMOTE ? NodeKind.REMOTE : NodeKind.CANDIDATE;
@@ -242,9 +240,8 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         }
         boolean hot = isHot(node);
         if (hot && after.stream().noneMatch(this::isHot)) {
-            throw new OperationException(
-                    node.name()
-                            + " is the only hot standby, so no node could take over without it: wait for another hot standby, or add one");
+            throw new OperationException(node.name() + " is the only hot standby, so no node could take over "
+                    + "without it: wait for another hot standby, or add one");
         }
         return changeMembership(after, node.name(), "removed", dryRun, progress)
                 + (dryRun ? "" : ". If its agent is running, stop it with `systemctl disable --now mfsha`");
@@ -268,8 +265,8 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             throws OperationException {
         MemberSet memberSet = Members.toMemberSet(nodes);
         if (MemberSetCodec.size(memberSet) > MemberSetCodec.MAX_BYTES) {
-            throw new OperationException(
-                    "the node names and addresses exceed the size limit of messages between agents: use a shorter name or fewer addresses");
+            throw new OperationException("the node names and addresses exceed the size limit of messages "
+                    + "between agents: use a shorter name or fewer addresses");
         }
         int voters = voters(nodes).size();
         int toleratedFailures = voters - (voters / 2 + 1);
@@ -309,8 +306,8 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             MemberSet current = view.voterState().memberSet();
             if (BootClock.nanos() - deadline >= 0 || view.leaseUntil().isEmpty() || !isCommitted(view, current)) {
                 throw new OperationException(
-                        node.name()
-                                + " was not added because it has not accepted the leader's epoch: check `mfsha status` and that node's log, then try again");
+                        node.name() + " was not added because it has not accepted the leader's epoch: "
+                                + "check `mfsha status` and that node's log, then try again");
             }
             send.accept(
                     new NodeId(node.name()),
@@ -327,7 +324,9 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         core.submitOrThrow(new Event.MembershipChangeRequested(memberSet, dryRun), "");
         if (!dryRun && !core.await(view -> isCommitted(view, memberSet), TIMEOUT)) {
             throw new OperationException(
-                    "the membership change did not complete because too few nodes responded. Each node uses either the old or the new membership, which is safe; check `mfsha status`, then try again");
+                    "the membership change did not complete because too few nodes responded. Each node "
+                            + "uses either the old or the new membership, which is safe; check `mfsha status`, then "
+                            + "try again");
         }
     }
 

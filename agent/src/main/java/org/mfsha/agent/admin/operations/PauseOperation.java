@@ -56,8 +56,8 @@ public final class PauseOperation implements RoutedOperation<Api.Pause, String> 
         core.submitOrThrow(new Event.PauseRequested(nanos, note), "could not pause: ");
         core.await(view -> isPaused(view, earliestEnd) || view.pause().isEmpty(), OUTCOME_TIMEOUT);
         if (!isPaused(core.view(), earliestEnd)) {
-            throw new OperationException(
-                    "could not pause: too few nodes accepted the pause in time; `mfsha status` shows which nodes are unreachable");
+            throw new OperationException("could not pause: too few nodes accepted the pause in time; "
+                    + "`mfsha status` shows which nodes are unreachable");
         }
         return "paused until " + Instant.ofEpochSecond((System.currentTimeMillis() + millis) / 1_000) + ": " + self
                 + " remains the leader and no node takes over, even after a failure; `mfsha resume` ends the pause";

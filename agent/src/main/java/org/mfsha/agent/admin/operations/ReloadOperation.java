@@ -19,8 +19,8 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ResultId;
 
 /**
- * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file and the key file. Either all changes take effect, or,
- * if any change is invalid or requires a restart, none does. Thread-safe.
+ * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file and the key file. Either all changes
+ * take effect, or, if any change is invalid or requires a restart, none does. Thread-safe.
  */
 public final class ReloadOperation implements Operation<Api.Empty, String> {
     private static final Logger LOG = System.getLogger(ReloadOperation.class.getName());
@@ -49,7 +49,8 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
                     .allMatch(key -> ring.byFingerprint(key.fingerprint()).isEmpty())) {
                 throw new OperationException(
                         "nothing was changed: " + reloaded.local().keyFile()
-                                + " contains no key that the agent uses, so this node would lose contact with the others. Restore the file, and see `mfsha rotate-key --help`");
+                                + " contains no key that the agent uses, so this node would lose contact "
+                                + "with the others. Restore the file, and see `mfsha rotate-key --help`");
             }
             List<String> changes = ConfigReader.changes(before, reloaded);
             ring.replace(keys);

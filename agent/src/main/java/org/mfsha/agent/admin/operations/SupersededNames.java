@@ -9,7 +9,9 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
- * Records the names of the nodes that a forced new cluster has excluded, so that they are not given to new nodes. The transport identifies a node by its name: if the old node returned, it would displace the new one instead of being fenced.
+ * Records the names of the nodes that a forced new cluster has excluded, so that they are not given to new nodes. The
+ * transport identifies a node by its name: if the old node returned, it would displace the new one instead of being
+ * fenced.
  */
 final class SupersededNames {
     private SupersededNames() {}
@@ -28,9 +30,8 @@ final class SupersededNames {
     static void requireUnused(Config config, String name) throws OperationException {
         try {
             if (DurableFile.read(file(config)).orElse(List.of()).contains(name)) {
-                throw new OperationException(
-                        name
-                                + " is the name of a node of the superseded cluster, which would disrupt this cluster if it returned: choose another name");
+                throw new OperationException(name + " is the name of a node of the superseded cluster, which would "
+                        + "disrupt this cluster if it returned: choose another name");
             }
         } catch (IOException e) {
             throw new OperationException("could not check the name " + name + ": " + e.getMessage());

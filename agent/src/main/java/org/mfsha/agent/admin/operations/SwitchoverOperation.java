@@ -154,7 +154,8 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     /**
-     * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still running. The outcome is logged. A degraded target is refused.
+     * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still
+     * running. The outcome is logged. A degraded target is refused.
      *
      * @param precondition checked first, in the background
      * @param permit checked last, when nothing else can refuse the switchover

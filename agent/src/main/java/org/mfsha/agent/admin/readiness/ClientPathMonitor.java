@@ -43,9 +43,9 @@ import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Tests the clients' paths with real traffic. Every candidate rehearses the recovery proxy's path, the leader tests the
- * standbys' ports, and the standbys test the leader's ports at every virtual IP. A leader that no standby or client reaches
- * switches over to one that it can reach itself. {@link #check} needs a dedicated thread; the other methods may be called
- * by any thread.
+ * standbys' ports, and the standbys test the leader's ports at every virtual IP. A leader that no standby or client
+ * reaches switches over to one that it can reach itself. {@link #check} needs a dedicated thread; the other methods may
+ * be called by any thread.
  */
 public final class ClientPathMonitor {
     private static final Logger LOG = System.getLogger(ClientPathMonitor.class.getName());
@@ -163,7 +163,9 @@ public final class ClientPathMonitor {
                 .anyMatch(own -> own.subnetContains((Inet4Address) endpoint.getAddress()));
     }
 
-    /** Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections. */
+    /**
+     * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
+     */
     private boolean query(InetSocketAddress endpoint) {
         try (var socket = new Socket()) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
@@ -208,7 +210,10 @@ public final class ClientPathMonitor {
         }
     }
 
-    /** Returns whether mfsmaster works, but serves no other host at some endpoint. A standby's own firewall may be at fault. */
+    /**
+     * Returns whether mfsmaster works, but serves no other host at some endpoint. A standby's own firewall may be at
+     * fault.
+     */
     private boolean isConfirmedLocally() throws IOException {
         try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
             try {

@@ -94,7 +94,8 @@ public final class ClientPathProbe {
     }
 
     /**
-     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all ports work.
+     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all
+     * ports work.
      */
     static Optional<String> probe(
             InetAddress virtualIp, Optional<Inet4Address> source, InetAddress address, List<Integer> ports) {

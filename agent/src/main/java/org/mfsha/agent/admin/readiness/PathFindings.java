@@ -101,7 +101,10 @@ final class PathFindings {
         return findings.containsKey(replaced);
     }
 
-    /** @param superseded whether this node serves again, or the leader's own test shows the fault and will show its repair */
+    /**
+     * @param superseded whether this node serves again, or the leader's own test shows the fault and will show its
+     * repair
+     */
     void expireReplacement(boolean superseded, long now) {
         if (isReplaced() && (superseded || isDue(replaced, Duration.ZERO, now))) {
             findings.remove(replaced);

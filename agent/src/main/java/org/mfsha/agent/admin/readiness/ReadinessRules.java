@@ -33,13 +33,13 @@ final class ReadinessRules {
     static Optional<Degradation> configWarning(String node, List<String> warnings) {
         return warnings.stream()
                 .findFirst()
-                .map(
-                        first -> new Degradation(
-                                node,
-                                ProblemId.CONFIG_WARNING,
-                                "its mfsmaster warns \"" + first + "\""
-                                        + (warnings.size() > 1 ? " and " + (warnings.size() - 1) + " more" : "")
-                                        + ". Create the missing account on that node, or correct the file and run `mfsha apply`"));
+                .map(first -> new Degradation(
+                        node,
+                        ProblemId.CONFIG_WARNING,
+                        "its mfsmaster warns \"" + first + "\""
+                                + (warnings.size() > 1 ? " and " + (warnings.size() - 1) + " more" : "")
+                                + ". Create the missing account on that node, or "
+                                + "correct the file and run `mfsha apply`"));
     }
 
     /**
@@ -51,12 +51,12 @@ final class ReadinessRules {
             return Optional.empty();
         }
         if (local.digest() != leaderReport.configDigest()) {
-            return Optional.of(
-                    new Degradation(
-                            node,
-                            ProblemId.CONFIG_DRIFT,
-                            "its MooseFS configuration differs from that of " + leader
-                                    + ". `mfsha doctor` shows the differences; run `mfsha apply` on the node that has the correct configuration"));
+            return Optional.of(new Degradation(
+                    node,
+                    ProblemId.CONFIG_DRIFT,
+                    "its MooseFS configuration differs from that of " + leader
+                            + ". `mfsha doctor` shows the differences; run `mfsha apply` "
+                            + "on the node that has the correct configuration"));
         }
         boolean resolved = local.accountsDigest() != 0 && leaderReport.accountsDigest() != 0;
         return resolved && local.accountsDigest() != leaderReport.accountsDigest()

@@ -80,7 +80,8 @@ final class Pruner {
                     ProblemId.ARCHIVE_TOO_LARGE,
                     "the archive uses " + decision.remainingBytes() / (1 << 20)
                             + " MiB, which exceeds ARCHIVE_MAX_SIZE;"
-                            + " nothing more can be deleted, because only the newest restorable metadata and lost changes"
+                            + " nothing more can be deleted, because only the "
+                            + "newest restorable metadata and lost changes"
                             + " newer than ARCHIVE_KEEP_DAYS remain"));
         }
         for (Path quarantined : Archive.list(archive.root())) {
@@ -97,8 +98,8 @@ final class Pruner {
     /**
      * Advances and returns the retention cutoff, the time before which files have expired. The cutoff follows the wall
      * clock, which may be wrong, and deletion is irreversible. It therefore starts at the oldest item and advances at
-     * most {@value #MAX_CATCH_UP_FACTOR} times as fast as real time. A clock that is a year ahead for one minute expires ten minutes
-     * of history, and a node that was down for a month catches up in three days.
+     * most {@value #MAX_CATCH_UP_FACTOR} times as fast as real time. A clock that is a year ahead for one minute
+     * expires ten minutes of history, and a node that was down for a month catches up in three days.
      */
     long cutoff(List<Retention.Item> items, long keepDays) {
         long elapsedSeconds = TimeUnit.NANOSECONDS.toSeconds(nanos.getAsLong() - cutoffUpdatedNanos);

@@ -21,8 +21,8 @@ import org.mfsha.moosefs.files.MetadataException;
 /**
  * Processes quarantined directories in the archive, named {@code NAME-TIME-LABEL}, and the leader logs of earlier
  * epochs. Data that belongs to the committed history is archived, and the directory is then deleted. Any other data is
- * retained for diagnosis: each file is compressed in place, and finally {@code mfsha.retained} is written with the reason.
- * Not thread-safe.
+ * retained for diagnosis: each file is compressed in place, and finally {@code mfsha.retained} is written with the
+ * reason. Not thread-safe.
  */
 final class Quarantine {
     private static final Logger LOG = System.getLogger(Quarantine.class.getName());

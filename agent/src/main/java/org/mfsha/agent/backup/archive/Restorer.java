@@ -72,7 +72,8 @@ public final class Restorer {
     /**
      * Restores the selected version.
      *
-     * @param destination the output directory, which must be empty or absent; on success it contains only {@code metadata.mfs}
+     * @param destination the output directory, which must be empty or absent; on success it contains only
+     *     {@code metadata.mfs}
      * @throws IOException if the version cannot be restored from the timeline, or if mfsmaster fails. In the latter
      *     case, mfsmaster's input files are left in place.
      */

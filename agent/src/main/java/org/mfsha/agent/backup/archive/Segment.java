@@ -178,8 +178,8 @@ public record Segment(
     }
 
     /**
-     * Reports read errors as {@link CorruptSegmentException}, so that callers can distinguish them from errors in writing the
-     * output.
+     * Reports read errors as {@link CorruptSegmentException}, so that callers can distinguish them from errors in
+     * writing the output.
      */
     private final class SegmentInputStream extends FilterInputStream {
         private SegmentInputStream(InputStream in) {

@@ -22,7 +22,8 @@ final class ResourceCheck {
      * Checks the available memory. A restore needs as much memory as a running mfsmaster with the same metadata.
      *
      * @param pid the process id of that mfsmaster
-     * @throws VerificationSkippedException if the kernel could not provide the memory without taking it from other processes
+     * @throws VerificationSkippedException if the kernel could not provide the memory without taking it from other
+     *     processes
      */
     void checkMemory(long pid) throws IOException, VerificationSkippedException {
         MemoryRequirement requirement = MemoryRequirement.forSecondMaster(pid, proc);

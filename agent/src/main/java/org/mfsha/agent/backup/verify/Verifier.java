@@ -89,8 +89,8 @@ public final class Verifier {
      * Compares a replica with a checkpoint that the leader saves on request or, failing that, with the leader's latest
      * checkpoint.
      *
-     * @param currentTarget supplies the current verification target; the verification is aborted when this node is no longer
-     *     a hot standby
+     * @param currentTarget supplies the current verification target; the verification is aborted when this node is no
+     *     longer a hot standby
      */
     public Verification verify(VerifyTarget target, Supplier<Optional<VerifyTarget>> currentTarget)
             throws InterruptedException {
@@ -201,9 +201,9 @@ public final class Verifier {
                 .map(MooseVersion::toString)
                 .orElse("of an unknown version");
         if (!localVersion.equals(leaderVersion)) {
-            throw new VerificationSkippedException(
-                    target.leader() + " runs MooseFS " + leaderVersion + " and this node runs MooseFS " + localVersion
-                            + "; different versions may save the same metadata differently, so retry when both run the same version");
+            throw new VerificationSkippedException(target.leader() + " runs MooseFS " + leaderVersion
+                    + " and this node runs MooseFS " + localVersion + "; different versions may save the same metadata "
+                    + "differently, so retry when both run the same version");
         }
     }
 
@@ -212,8 +212,8 @@ public final class Verifier {
         if (saved <= target.checkpointVersion()) {
             throw new VerificationSkippedException(
                     target.nextVersion() == target.checkpointVersion()
-                            ? "nothing to compare: the metadata has not changed since this node's replica was built from version "
-                                    + target.checkpointVersion()
+                            ? "nothing to compare: the metadata has not changed since "
+                                    + "this node's replica was built from version " + target.checkpointVersion()
                             : "no checkpoint to compare with: " + target.leader()
                                     + " has not saved its metadata since this node's replica was built from version "
                                     + target.checkpointVersion() + nextSaveHint());

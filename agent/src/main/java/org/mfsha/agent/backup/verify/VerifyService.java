@@ -149,12 +149,13 @@ public final class VerifyService implements AutoCloseable {
         log.last().ifPresent(last -> {
             switch (last.result()) {
                 case DIFFERENT ->
-                    problems.add(
-                            new Problem(
-                                    ProblemId.REPLICA_DIFFERS,
-                                    "this node's " + last.text() + "; " + sections(last)
-                                            + ". The replica was quarantined and a new one is being built. `mfsha history` shows the differences. Check"
-                                            + " this host for disk or memory faults, and run `mfsha verify` after the leader's next save"));
+                    problems.add(new Problem(
+                            ProblemId.REPLICA_DIFFERS,
+                            "this node's " + last.text() + "; " + sections(last)
+                                    + ". The replica was quarantined and a new one is being built. "
+                                    + "`mfsha history` shows the differences. Check"
+                                    + " this host for disk or memory faults, and run "
+                                    + "`mfsha verify` after the leader's next save"));
                 case FAILED ->
                     problems.add(new Problem(
                             ProblemId.VERIFICATION_FAILED,

@@ -86,9 +86,9 @@ public final class ClusterInit {
         if (option.isEmpty()) {
             Optional<Inet4Address> master = hostNetwork.resolveMasterHost();
             if (master.isEmpty()) {
-                problems.add(
-                        "no virtual IP was specified, and the name " + NameResolutionCheck.DEFAULT_MASTER_HOST
-                                + " does not resolve to a usable address on this host: specify an unused address in this host's subnet (--virtual-ip ADDRESS)");
+                problems.add("no virtual IP was specified, and the name " + NameResolutionCheck.DEFAULT_MASTER_HOST
+                        + " does not resolve to a usable address on this host: specify an "
+                        + "unused address in this host's subnet (--virtual-ip ADDRESS)");
             }
             return master;
         }
@@ -131,16 +131,18 @@ public final class ClusterInit {
         String address = virtualIp.getHostAddress();
         if (local.isPresent()) {
             findOtherOwner(virtualIp, local.get())
-                    .ifPresent(
-                            other -> problems.add(
-                                    "the address " + address + " is in use by another host (" + other
-                                            + "): if mfsmaster runs on that host, run `mfsha init` there; otherwise choose an unused address (--virtual-ip ADDRESS)"));
+                    .ifPresent(other -> problems.add("the address " + address + " is in use by another host (" + other
+                            + "): if mfsmaster runs on that host, run `mfsha init` there; "
+                            + "otherwise choose an unused address (--virtual-ip ADDRESS)"));
             return local;
         }
         Optional<AssignedAddress> network = hostNetwork.networkOf(virtualIp);
         if (network.isPresent()) {
             problems.add(address
-                    + " is this host's only address in its subnet, but the virtual IP must be able to move to another host. Either keep it as the virtual IP, so that nothing changes for clients, and give this host an additional address, both now and in its boot configuration:\n"
+                    + " is this host's only address in its subnet, but the virtual IP must be able to move "
+                    + "to another host. Either keep it as the virtual IP, so that nothing changes for "
+                    + "clients, and give this host an additional address, both now and in its boot "
+                    + "configuration:\n"
                     + "    ip address add ADDRESS/" + network.get().prefixLength() + " dev "
                     + network.get().interfaceName() + "\n"
                     + "or choose an unused address as the virtual IP (--virtual-ip ADDRESS) and make the name "
@@ -198,7 +200,8 @@ public final class ClusterInit {
                                 .map(Inet4Address::getHostAddress);
                 if (address.isEmpty()) {
                     problems.add(host
-                            + " does not resolve to the address of another host: specify the node as NAME@ADDRESS, for example "
+                            + " does not resolve to the address of another host: "
+                            + "specify the node as NAME@ADDRESS, for example "
                             + name + "@10.77.0.12");
                 }
                 address.map(found -> name + "@" + found).ifPresent(members::add);

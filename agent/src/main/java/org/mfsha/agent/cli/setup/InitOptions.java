@@ -10,8 +10,8 @@ import java.util.Optional;
  * @param name the name of the first node; defaults to the host name
  * @param candidates the other nodes that can run mfsmaster, each as {@code NAME} or {@code NAME@ADDRESS}
  * @param witnesses the nodes that only vote, in the same format
- * @param virtualIp the virtual IP, as an address with an optional prefix length or as a host name; defaults to the address
- *     to which {@code mfsmaster} resolves
+ * @param virtualIp the virtual IP, as an address with an optional prefix length or as a host name; defaults to the
+ *     address to which {@code mfsmaster} resolves
  * @param extraSettings additional configuration settings by key
  */
 public record InitOptions(

@@ -23,8 +23,8 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  * A join token: the settings that all nodes share and the cluster key, which a node needs to join the cluster. The
  * token is secret, because anyone who has it can impersonate any node.
  *
- * <p>The text form consists of comments, a header, {@code KEY = VALUE} lines, MooseFS's files in Base64, and the two lines of the key file. The
- * key comes last, so that a truncated token is rejected.
+ * <p>The text form consists of comments, a header, {@code KEY = VALUE} lines, MooseFS's files in Base64, and the two
+ * lines of the key file. The key comes last, so that a truncated token is rejected.
  *
  * @param settings the shared settings by key
  * @param files the MooseFS configuration of the inviting node, decoded as ISO 8859-1; empty if that is a witness
@@ -85,8 +85,10 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
         if (headerIndex < 0 || keyIndex < headerIndex || lines.size() < keyIndex + 2) {
             throw new SetupException(
                     text.isBlank()
-                            ? "the join token is empty: use `ssh root@FIRST_NODE mfsha invite | mfsha join`, and check whether `mfsha invite` reports an error on that node"
-                            : "the join token is invalid or truncated: create one with `mfsha invite` on a node of the cluster");
+                            ? "the join token is empty: use `ssh root@FIRST_NODE mfsha invite | mfsha join`, "
+                                    + "and check whether `mfsha invite` reports an error on that node"
+                            : "the join token is invalid or truncated: create one "
+                                    + "with `mfsha invite` on a node of the cluster");
         }
         try {
             Map<SettingsFile, String> files = new EnumMap<>(SettingsFile.class);
@@ -115,7 +117,8 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
     /** Returns the text form of the token, which contains the secret cluster key. */
     public String text() {
         List<String> lines = new ArrayList<>(List.of(
-                "# Join token for an mfsha cluster; pass it to `mfsha join`. It contains the cluster key, so delete it after use.",
+                "# Join token for an mfsha cluster; pass it to `mfsha join`. It "
+                        + "contains the cluster key, so delete it after use.",
                 HEADER));
         settings.forEach((name, value) -> lines.add(name + " = " + value));
         files.forEach((file, text) -> lines.add(file.encode(text)));

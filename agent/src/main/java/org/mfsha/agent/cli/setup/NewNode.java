@@ -93,9 +93,9 @@ public record NewNode(Config config, String fingerprint) {
             throw new SetupException(
                     "could not read " + file + ": " + e + "; make sure that you run this command as root", e);
         }
-        throw new SetupException(
-                file
-                        + " already exists and will not be overwritten: this host is already set up as a node (check it with `mfsha doctor`). To start over, first move this file and the key file elsewhere");
+        throw new SetupException(file + " already exists and will not be overwritten: this host is already set up as a "
+                + "node (check it with `mfsha doctor`). To start over, first move this file and the "
+                + "key file elsewhere");
     }
 
     static Path masterCfg(Map<String, String> settings) {

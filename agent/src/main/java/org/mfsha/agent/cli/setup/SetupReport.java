@@ -25,12 +25,12 @@ public final class SetupReport {
         for (Node other : config.cluster().peers()) {
             text.append("       mfsha invite | ssh root@").append(other.name()).append(" mfsha join\n");
         }
-        text.append(
-                "  2. On every node, run `mfsha doctor`, fix all critical findings, then run `systemctl enable --now mfsha`.\n");
+        text.append("  2. On every node, run `mfsha doctor`, fix all critical "
+                + "findings, then run `systemctl enable --now mfsha`.\n");
         if (hasUnmanagedMaster(config)) {
             text.append("     This does not affect the mfsmaster that is running on this host.\n")
-                    .append(
-                            "  3. When `mfsha status` shows that this node is ready to take over, run `mfsha adopt` on this host.\n");
+                    .append("  3. When `mfsha status` shows that this node is ready to "
+                            + "take over, run `mfsha adopt` on this host.\n");
         } else {
             text.append("  3. Run `mfsha status` to see whether a leader has been elected.\n");
         }
@@ -40,8 +40,8 @@ public final class SetupReport {
     /** Returns the report for a node that has joined a cluster. */
     public static String forJoinedNode(NewNode node, Path file) {
         return summary(node, file)
-                .append(
-                        "Next steps: run `mfsha doctor`, fix all critical findings, then run `systemctl enable --now mfsha`.\n")
+                .append("Next steps: run `mfsha doctor`, fix all critical "
+                        + "findings, then run `systemctl enable --now mfsha`.\n")
                 .toString();
     }
 

@@ -13,8 +13,8 @@ public sealed interface PeerMessage {
     /**
      * Carries a message of the election protocol.
      *
-     * @param settingsHash the hash of the sender's election settings (see {@code org.mfsha.agent.storage.ElectionSettings}); a
-     *     receiver with a different hash must ignore the message
+     * @param settingsHash the hash of the sender's election settings (see
+     *     {@code org.mfsha.agent.storage.ElectionSettings}); a receiver with a different hash must ignore the message
      * @param configVersion the latest version of the MooseFS configuration that the sender knows of; 0 for none. It is
      *     sent with the votes, so that a candidate learns of it before it can be elected
      */
@@ -139,7 +139,8 @@ public sealed interface PeerMessage {
      * connections after a takeover.
      *
      * @param epoch the sender's epoch
-     * @param serial the number of the list within the epoch; a list replaces an older one once all its parts have arrived
+     * @param serial the number of the list within the epoch; a list replaces an older one once all its parts have
+     *     arrived
      * @param part the index of this part, starting at 0
      * @param parts the total number of parts
      * @param connections the client endpoints and the mfsmaster ports they are connected to

@@ -18,7 +18,8 @@ import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
  * Reads and writes the file that stores the {@link ClusterKey}. It consists of comment lines, the header
- * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. During a rotation there are two such lines, with the new key first. Only the owner may have permissions on the file.
+ * {@code mfsha-key-v1}, and a line of 64 hexadecimal digits. During a rotation there are two such lines, with the new
+ * key first. Only the owner may have permissions on the file.
  */
 public final class KeyFile {
     /** The first line that is not a comment. */
@@ -76,10 +77,11 @@ public final class KeyFile {
         List<String> lines = readLines(file);
         if (!lines.get(1).equalsIgnoreCase(added.get(1))) {
             if (lines.size() > 2) {
-                throw new KeyException(
-                        file
-                                + " contains two keys, because another rotation is in progress: run `mfsha rotate-key finish` first."
-                                + " If the nodes were given different new keys, delete the first key from that file, and run this command again");
+                throw new KeyException(file
+                        + " contains two keys, because another rotation is in "
+                        + "progress: run `mfsha rotate-key finish` first."
+                        + " If the nodes were given different new keys, delete the first "
+                        + "key from that file, and run this command again");
             }
             replace(file, List.of(HEADER, added.get(1), lines.get(1)));
         }
@@ -118,9 +120,9 @@ public final class KeyFile {
         try {
             DurableFile.create(file, DurableFile.OWNER_ONLY, content(lines));
         } catch (FileAlreadyExistsException e) {
-            String remedy =
-                    " and is not overwritten, because nodes that use the old key could no longer communicate with this one;"
-                            + " to create a new key, move the file away first";
+            String remedy = " and is not overwritten, because nodes that use the old "
+                    + "key could no longer communicate with this one;"
+                    + " to create a new key, move the file away first";
             throw new KeyException(file + " already exists" + remedy, e);
         } catch (NoSuchFileException e) {
             throw new KeyException(

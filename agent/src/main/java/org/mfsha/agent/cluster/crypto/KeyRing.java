@@ -56,7 +56,9 @@ public final class KeyRing {
         notifyAll();
     }
 
-    /** Waits until the key is the newest on all given peers, or until the timeout. Returns the peers on which it is not. */
+    /**
+     * Waits until the key is the newest on all given peers, or until the timeout. Returns the peers on which it is not.
+     */
     public synchronized List<String> awaitPeers(List<String> peers, ClusterKey key, Duration timeout)
             throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();

@@ -69,7 +69,9 @@ public final class ControlClient {
                     ? "could not connect to the mfsha agent on " + path + " (" + e.getMessage()
                             + "): run this command as root, and check that the agent (`mfsha run`) is running"
                     : "could not find the control socket " + path
-                            + ": the mfsha agent is not running on this host, -c names a different configuration, or this user lacks permission; start the agent, or run this command as root";
+                            + ": the mfsha agent is not running on this host, -c names a different "
+                            + "configuration, or this user lacks permission; start the agent, or run this "
+                            + "command as root";
             throw new ControlException(Kind.UNREACHABLE, message, e);
         }
     }

@@ -18,13 +18,15 @@ public record FailoverPreview(String node, String reason, Optional<Instant> last
     public String format(Instant now) {
         return node + " cannot become the leader without data loss: " + reason + ".\n"
                 + describeLoss(lastChange, now)
-                + ", unless a reachable node can send them.\nIf the previous leader comes back, run `mfsha history --lost EPOCH` on it to list the lost changes.\n"
+                + ", unless a reachable node can send them.\nIf the previous leader comes back, "
+                + "run `mfsha history --lost EPOCH` on it to list the lost changes.\n"
                 + describeMounts(mounts);
     }
 
     /** Lists the mounts that the operator must stop, because the loss may exceed the reserved inode numbers. */
     static String describeMounts(List<String> mounts) {
-        return "A mount that has a lost file open can OVERWRITE ANOTHER FILE if millions of files were lost, or if it returns after more than a day."
+        return "A mount that has a lost file open can OVERWRITE ANOTHER FILE if millions "
+                + "of files were lost, or if it returns after more than a day."
                 + " Before you continue, unmount these clients and any that were mounted later:\n  "
                 + (mounts.isEmpty() ? "(this node knows of no mounts)" : String.join("\n  ", mounts));
     }

@@ -15,7 +15,8 @@ import org.mfsha.core.history.Position;
  * @param excluded the other members
  * @param virtualIps the addresses at which the node would serve
  * @param strict whether SYNCHRONOUS is strict, which blocks the clients of a cluster without a standby
- * @param configChanges the differences between the node's files, which the new cluster uses, and its active configuration
+ * @param configChanges the differences between the node's files, which the new cluster uses, and its active
+ *     configuration
  * @param mounts the mounts that the node knows, one on each line
  */
 public record NewClusterPreview(
@@ -32,7 +33,8 @@ public record NewClusterPreview(
     public String format(Instant now) {
         return node + " will serve at " + String.join(", ", virtualIps) + " as the only member of a new cluster.\n"
                 + "- It continues from log position " + position + ". " + FailoverPreview.describeLoss(lastChange, now)
-                + ".\n- Files whose chunks are only on lost chunkservers will be unreadable, and files that were written since then may need mfsfilerepair.\n"
+                + ".\n- Files whose chunks are only on lost chunkservers will be unreadable, "
+                + "and files that were written since then may need mfsfilerepair.\n"
                 + "- " + String.join(", ", excluded) + " will be excluded permanently, and stop serving as soon as one"
                 + " of them can reach " + node + ".\n"
                 + "- If they are still serving now, there will be TWO MASTERS until then, and the changes that they"

@@ -12,7 +12,8 @@ import org.mfsha.core.replica.Eligibility.Reason;
  * @param kind {@code candidate}, {@code witness} or {@code remote}
  * @param reachable whether a message from the node arrived within the detection time
  * @param hot whether the node is ready to take over within milliseconds; always false for a remote standby
- * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader, a witness, and a remote standby on which a new cluster could be forced
+ * @param notReadyReason the reason why the node is not ready to take over; empty for a hot standby, the leader, a
+ *     witness, and a remote standby on which a new cluster could be forced
  * @param epoch the latest epoch known to the node
  * @param position the node's log position
  * @param lagEntries the number of changelog entries by which the node is behind the leader

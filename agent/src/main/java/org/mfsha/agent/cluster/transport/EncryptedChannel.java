@@ -91,9 +91,8 @@ final class EncryptedChannel {
         in.readFully(ciphertext);
         byte[] plaintext = readCipher
                 .decrypt(lengthBytes(length), ciphertext)
-                .orElseThrow(
-                        () -> new ProtocolException(
-                                "could not decrypt a record: the peer has a different cluster key, or the data was modified in transit"));
+                .orElseThrow(() -> new ProtocolException("could not decrypt a record: the peer has a different "
+                        + "cluster key, or the data was modified in transit"));
         RecordType type = RecordType.of(plaintext[0])
                 .orElseThrow(() -> new ProtocolException("unknown record type " + plaintext[0]));
         timeout.recordProgress();

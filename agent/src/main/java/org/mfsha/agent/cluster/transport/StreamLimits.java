@@ -9,8 +9,8 @@ import java.time.Duration;
  * @param idleTimeout the maximum time without progress on a connection
  * @param requestTimeout the maximum total duration of a request
  * @param maxConnections the maximum number of concurrent authenticated connections to a server
- * @param maxUnauthenticated the maximum number of concurrent unauthenticated connections to a server, for each node address
- *     and for all other addresses together
+ * @param maxUnauthenticated the maximum number of concurrent unauthenticated connections to a server, for each node
+ *     address and for all other addresses together
  */
 public record StreamLimits(
         Duration handshakeTimeout,

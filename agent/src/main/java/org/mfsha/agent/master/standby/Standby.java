@@ -169,9 +169,9 @@ public final class Standby implements ReplicaLog, AutoCloseable {
             throw new IOException("could not wait for the standby mfsmaster", e);
         }
         if (!gate.isConnected() && master.rejectedEntry().isPresent()) {
-            throw new IOException(
-                    "mfsmaster could not open the pipes of the gate through /proc/self/fd: check that no"
-                            + " AppArmor or SELinux policy denies this, and that a wrapper in MASTER_PROGRAM keeps all descriptors open");
+            throw new IOException("mfsmaster could not open the pipes of the gate through /proc/self/fd: check that no"
+                    + " AppArmor or SELinux policy denies this, and that a wrapper "
+                    + "in MASTER_PROGRAM keeps all descriptors open");
         }
         master.rejectedEntry().ifPresent(failures::rejected);
         // The checkpoint was saved while a closed session still held a lock (flocklocks.c, flock_load; posixlocks.c).
@@ -204,7 +204,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         position.update();
     }
 
-    /** A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only once. */
+    /**
+     * A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only
+     * once.
+     */
     private void write(List<ChangelogEntry> lines) throws IOException {
         List<ChangelogEntry> replayed = new ArrayList<>(lines.size());
         changelog.appendAll(lines, line -> {
@@ -436,7 +439,8 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         if (!plan.idsAreSafe()) {
             LOG.log(
                     Level.WARNING,
-                    "could not reserve all inode numbers and chunk IDs that the previous leader may have assigned; remount the clients that used it after this node had lost contact with it");
+                    "could not reserve all inode numbers and chunk IDs that the previous leader may have "
+                            + "assigned; remount the clients that used it after this node had lost contact with it");
         }
         if (!proxied) {
             plan.inherited()

@@ -111,12 +111,11 @@ final class AbsentPeers {
                 absent.stream().map(Peer::toString).distinct().sorted().toList();
         Optional<String> current = absent.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        "some hosts have not reconnected since the takeover: "
-                                + String.join(
-                                        ", ", names.stream().limit(MAX_LISTED).toList())
-                                + (names.size() > MAX_LISTED ? " and " + (names.size() - MAX_LISTED) + " more" : "")
-                                + "; check that they are up, that they can reach the virtual IP on this host, and that the exports admit them");
+                : Optional.of("some hosts have not reconnected since the takeover: "
+                        + String.join(", ", names.stream().limit(MAX_LISTED).toList())
+                        + (names.size() > MAX_LISTED ? " and " + (names.size() - MAX_LISTED) + " more" : "")
+                        + "; check that they are up, that they can reach the virtual IP "
+                        + "on this host, and that the exports admit them");
         if (current.isPresent() && !current.equals(problem)) {
             LOG.log(Level.WARNING, current.get());
         }

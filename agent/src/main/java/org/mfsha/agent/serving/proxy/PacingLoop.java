@@ -14,8 +14,8 @@ import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.moosefs.recovery.RegistrationPacer;
 
 /**
- * Applies the decisions of {@link RegistrationPacer} to the chunkservers' segments. After a failure, registration runs at
- * full speed. {@link #run} needs a dedicated thread; the other methods may be called by any thread.
+ * Applies the decisions of {@link RegistrationPacer} to the chunkservers' segments. After a failure, registration runs
+ * at full speed. {@link #run} needs a dedicated thread; the other methods may be called by any thread.
  */
 final class PacingLoop {
     private static final Logger LOG = System.getLogger(PacingLoop.class.getName());

@@ -13,8 +13,8 @@ import org.mfsha.agent.workers.Workers;
 
 /**
  * Moves mfsmaster from its private port to the client port, which the proxy must have closed. mfsmaster keeps its
- * connections, and silently stays on the old port if it cannot bind the new one (matoclserv.c, matoclserv_reload, 3.0.117
- * and 4.59.2). The move is therefore verified, and repeated until the node stops serving. Thread-safe.
+ * connections, and silently stays on the old port if it cannot bind the new one (matoclserv.c, matoclserv_reload,
+ * 3.0.117 and 4.59.2). The move is therefore verified, and repeated until the node stops serving. Thread-safe.
  */
 final class PortMove {
     private static final Logger LOG = System.getLogger(PortMove.class.getName());
@@ -38,7 +38,10 @@ final class PortMove {
         this.closed = closed;
     }
 
-    /** Starts to write the configuration, and returns whether that has succeeded. Until then, the proxy should keep the port. */
+    /**
+     * Starts to write the configuration, and returns whether that has succeeded. Until then, the proxy should keep the
+     * port.
+     */
     boolean prepare() {
         if (started.compareAndSet(false, true)) {
             Workers.start("move-client-port", this::run);

@@ -266,7 +266,8 @@ final class ProxyConnection implements Client.Endpoint {
             } catch (IOException e) {
                 LOG.log(
                         Level.WARNING,
-                        "recovery proxy: could not make the connection reset visible to client {0}, which will reconnect only after its timeout: {1}",
+                        "recovery proxy: could not make the connection reset visible to "
+                                + "client {0}, which will reconnect only after its timeout: {1}",
                         peer,
                         e.getMessage());
             }

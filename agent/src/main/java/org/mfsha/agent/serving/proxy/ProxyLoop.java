@@ -39,8 +39,8 @@ import org.mfsha.moosefs.recovery.ResendReport;
  * Relays all connections of the recovery proxy on one thread, from the takeover until the last client has been handed
  * over to a direct connection.
  *
- * <p>If the proxy fails, it lets mfsmaster have the client port and resets its connections, so that the clients reconnect directly. All
- * methods except {@link #run} may be called by any thread.
+ * <p>If the proxy fails, it lets mfsmaster have the client port and resets its connections, so that the clients
+ * reconnect directly. All methods except {@link #run} may be called by any thread.
  */
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
@@ -78,7 +78,10 @@ final class ProxyLoop {
     /** Shorter than each of the policy's timeouts for a client's next request. */
     private static final Duration LONG_HOLD = Duration.ofMillis(300);
 
-    /** A snapshot of the proxy's activity; the fields are those of {@link org.mfsha.agent.cluster.status.RecoveryStatus}. */
+    /**
+     * A snapshot of the proxy's activity; the fields are those of
+     * {@link org.mfsha.agent.cluster.status.RecoveryStatus}.
+     */
     record Counters(
             boolean handingOver,
             int proxiedClients,
@@ -152,7 +155,8 @@ final class ProxyLoop {
     }
 
     /**
-     * Runs until all clients are handed over or {@link #stop} is called. Closes all connections and the listener in any case.
+     * Runs until all clients are handed over or {@link #stop} is called. Closes all connections and the listener in any
+     * case.
      *
      * @throws IOException if the proxy cannot work on this host
      */
@@ -284,7 +288,10 @@ final class ProxyLoop {
         }
     }
 
-    /** A failure, such as a lack of file descriptors, is only logged, so that it does not disconnect the existing clients. */
+    /**
+     * A failure, such as a lack of file descriptors, is only logged, so that it does not disconnect the existing
+     * clients.
+     */
     private void acceptAll(Selector selector, long now) {
         try {
             for (int count = 0; count < MAX_ACCEPTS; count++) {

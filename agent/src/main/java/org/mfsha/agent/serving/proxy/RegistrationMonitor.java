@@ -131,9 +131,8 @@ final class RegistrationMonitor {
             ChunkserverList chunkservers = probe.get().chunkservers();
             registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());
         } catch (ProtocolException e) {
-            report(
-                    "could not decode the chunk registration progress reported by mfsmaster, so recovery will end only when its timeouts expire: "
-                            + e.getMessage());
+            report("could not decode the chunk registration progress reported by "
+                    + "mfsmaster, so recovery will end only when its timeouts expire: " + e.getMessage());
             disconnect();
         } catch (IOException e) {
             // An unresponsive mfsmaster is reported by the health check.

@@ -159,7 +159,8 @@ final class Announcer {
     }
 
     /**
-     * Sends a tickle for each connection. It is not known which virtual IP a client uses, so it gets one from each; its kernel discards the others. Failures are only logged.
+     * Sends a tickle for each connection. It is not known which virtual IP a client uses, so it gets one from each; its
+     * kernel discards the others. Failures are only logged.
      */
     void tickle(List<ClientConnection> connections) {
         for (ClientConnection connection : connections) {

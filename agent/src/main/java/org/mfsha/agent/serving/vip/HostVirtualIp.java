@@ -98,7 +98,8 @@ final class HostVirtualIp implements VirtualIp {
         for (VirtualIpConfig other : configs.subList(1, configs.size())) {
             if (other.interfaceName().equals(VirtualIpConfig.UNKNOWN_INTERFACE)) {
                 return Optional.of("no interface was in the subnet of the virtual IP " + other.cidr()
-                        + " when the agent started, so clients in that network cannot reach it: restore the interface and"
+                        + " when the agent started, so clients in that network "
+                        + "cannot reach it: restore the interface and"
                         + " restart the agent, or set INTERFACE");
             }
             if (!InterfaceAddresses.hasLink(other.interfaceName())) {
@@ -280,7 +281,8 @@ final class HostVirtualIp implements VirtualIp {
             firewall.apply(selection.rules());
             LOG.log(
                     Level.WARNING,
-                    "the nftables table of mfsha was missing or outdated, probably because the ruleset was flushed; restored it");
+                    "the nftables table of mfsha was missing or outdated, "
+                            + "probably because the ruleset was flushed; restored it");
         }
     }
 

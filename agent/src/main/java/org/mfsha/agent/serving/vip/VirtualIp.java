@@ -28,7 +28,8 @@ import org.mfsha.moosefs.wire.ReservationClient;
  * <p>An announcement consists of a gratuitous ARP, which directs packets to the new host, and one bogus ACK (a
  * "tickle") for each connection of the previous leader. The client responds to the tickle, this host's kernel does not
  * know the connection and sends a reset, and the client reconnects immediately instead of after a TCP timeout.
- * <p>With several virtual IPs, all of them are announced and filtered together. Methods that concern one address use the first.
+ * <p>With several virtual IPs, all of them are announced and filtered together. Methods that concern one address use
+ * the first.
  *
  * <p>The next leader cannot reach clients in this host's {@link HostedNetworks}, so this node tickles them itself when
  * it releases the virtual IP, and its firewall resets them.
@@ -90,8 +91,8 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     void warmUp() throws IOException;
 
     /**
-     * Installs only {@link Firewall.Rule#SUPPRESS_CLOSE} and blocks no other traffic, because an unmanaged mfsmaster may
-     * be serving at the virtual IP on this host.
+     * Installs only {@link Firewall.Rule#SUPPRESS_CLOSE} and blocks no other traffic, because an unmanaged mfsmaster
+     * may be serving at the virtual IP on this host.
      */
     void applyNonBlockingRules() throws IOException;
 
@@ -105,11 +106,14 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     void suppressResetsTo(List<ClientConnection> connections) throws IOException;
 
     /**
-     * Sets the remote hosts that may connect to the metalogger port. The restriction applies from {@link #prepareTakeover} on, so an unmanaged mfsmaster is not affected.
+     * Sets the remote hosts that may connect to the metalogger port. The restriction applies from
+     * {@link #prepareTakeover} on, so an unmanaged mfsmaster is not affected.
      */
     void allowMetaloggers(List<Subnet> sources) throws IOException;
 
-    /** Immediately denies local users, except for root and the given user, access to the metalogger port of any host. */
+    /**
+     * Immediately denies local users, except for root and the given user, access to the metalogger port of any host.
+     */
     void restrictLocalUsers(int uid) throws IOException;
 
     /**
@@ -197,8 +201,8 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     boolean freePorts() throws IOException;
 
     /**
-     * Sends an ARP probe for one of the virtual IPs. Returns empty without probing if the virtual IP is routed, because it is
-     * then on the loopback interface.
+     * Sends an ARP probe for one of the virtual IPs. Returns empty without probing if the virtual IP is routed, because
+     * it is then on the loopback interface.
      *
      * @param timeout how long to wait for a reply
      * @return the MAC address of another host that claims the virtual IP, if any

@@ -115,8 +115,9 @@ public final class VirtualIpMonitor {
     }
 
     /**
-     * Probes each virtual IP once, which takes 200 ms per address. A conflict is reported only if two consecutive probes find it:
-     * shortly after this agent starts or a node joins, the hardware address of a cluster node may still be unknown.
+     * Probes each virtual IP once, which takes 200 ms per address. A conflict is reported only if two consecutive
+     * probes find it: shortly after this agent starts or a node joins, the hardware address of a cluster node may still
+     * be unknown.
      */
     public void check(CountDownLatch stopped) throws InterruptedException {
         try {
@@ -239,7 +240,9 @@ public final class VirtualIpMonitor {
                         holdsLease() || nodeWith(owner).isEmpty()); // Without a lease, a peer may be the leader.
     }
 
-    /** Returns whether the owner of the virtual IP may be a serving candidate whose hardware address is still unknown. */
+    /**
+     * Returns whether the owner of the virtual IP may be a serving candidate whose hardware address is still unknown.
+     */
     private boolean hasUnknownCandidate() {
         return !holdsLease()
                 && members.cluster().peers().stream()
@@ -276,11 +279,14 @@ public final class VirtualIpMonitor {
                         found,
                         conflictingHost
                                 .filter(host -> nodeWith(host).isEmpty())
-                                .map(
-                                        host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
-                                                + (hasUnknownCandidate()
-                                                        ? ", which may be a candidate whose agent has not responded yet: start all agents; if `mfsha member list` on another node omits this one, run `mfsha leave` here"
-                                                        : ", which is not a node of this cluster: remove the address from that host")));
+                                .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
+                                        + (hasUnknownCandidate()
+                                                ? ", which may be a candidate whose agent has not "
+                                                        + "responded yet: start all agents; if `mfsha member "
+                                                        + "list` on another node omits this one, run `mfsha "
+                                                        + "leave` here"
+                                                : ", which is not a node of this cluster: "
+                                                        + "remove the address from that host")));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);

@@ -100,9 +100,9 @@ final class HookFilesTest {
         script("leaders/10-good");
 
         assertThat(new HookFiles(root).problems())
-                .containsExactly(
-                        "unknown hook directory " + root.resolve("leaders")
-                                + ": the valid names are leader, redundancy, synchronous, before-switchover, before-maintenance");
+                .containsExactly("unknown hook directory " + root.resolve("leaders")
+                        + ": the valid names are leader, redundancy, "
+                        + "synchronous, before-switchover, before-maintenance");
     }
 
     @Test

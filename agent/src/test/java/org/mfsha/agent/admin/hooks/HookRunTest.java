@@ -127,7 +127,8 @@ final class HookRunTest {
     void hookRunsInOwnSessionWithoutInheritedFilesOrBlockedSignals() throws Exception {
         assertThat(run(
                         "grep SigBlk /proc/self/status >$here/blocked\n"
-                                + "for open in /proc/$$/fd/*; do readlink $open; done >$here/files; ps -o pgid=,sid= -p $$ >$here/session; echo $$ >>$here/session",
+                                + "for open in /proc/$$/fd/*; do readlink $open; done >$here/files; ps -o "
+                                + "pgid=,sid= -p $$ >$here/session; echo $$ >>$here/session",
                         TIMEOUT))
                 .isEmpty();
 

@@ -29,7 +29,8 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
 /**
- * Tests {@link ArchiveService}. Initially the node's replica has a checkpoint at version 10 and entries up to version 20.
+ * Tests {@link ArchiveService}. Initially the node's replica has a checkpoint at version 10 and entries up to version
+ * 20.
  */
 class ArchiveServiceTest {
     private static final Lineage FIRST_EPOCH = ArchiveFixtures.lineage(1);

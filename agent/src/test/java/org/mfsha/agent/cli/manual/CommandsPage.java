@@ -32,21 +32,24 @@ public final class CommandsPage {
                 .section("SYNOPSIS")
                 .paragraph("`mfsha` COMMAND [OPTIONS]")
                 .section("DESCRIPTION")
-                .paragraph(
-                        "mfsha keeps a MooseFS file system available when its master fails. An agent (`mfsha run`) runs on every node. The agents elect a leader, whose mfsmaster serves clients at a virtual IP. Every other candidate (a node that can run mfsmaster) runs a hot standby: an mfsmaster that has loaded the metadata and continuously replays the leader's changelog.");
+                .paragraph("mfsha keeps a MooseFS file system available when its master fails. An agent "
+                        + "(`mfsha run`) runs on every node. The agents elect a leader, whose mfsmaster "
+                        + "serves clients at a virtual IP. Every other candidate (a node that can run "
+                        + "mfsmaster) runs a hot standby: an mfsmaster that has loaded the metadata and "
+                        + "continuously replays the leader's changelog.");
         describe(root, page);
         return page.section("SEE ALSO")
-                .paragraph(
-                        "mfsha.cfg(5), mfsmaster(8), mfsmaster.cfg(5), and the documentation in /usr/share/doc/mfsha/docs:"
-                                + " quick-start.md, how-to/troubleshooting.md, how-to/operations.md, reference/manual.md")
+                .paragraph("mfsha.cfg(5), mfsmaster(8), mfsmaster.cfg(5), and the "
+                        + "documentation in /usr/share/doc/mfsha/docs:" + " quick-start.md, how-to/troubleshooting.md, "
+                        + "how-to/operations.md, reference/manual.md")
                 .toString();
     }
 
     /** Appends the sections on commands, exit statuses and files to the page. */
     public static void describe(CommandSpec root, Page page) {
         page.section("COMMANDS")
-                .paragraph(
-                        "All commands must be run as root. They read /etc/mfs/mfsha.cfg, or the file given with `-c FILE`. Every command accepts `--help`.");
+                .paragraph("All commands must be run as root. They read /etc/mfs/mfsha.cfg, or the "
+                        + "file given with `-c FILE`. Every command accepts `--help`.");
         visibleSubcommands(root).forEach(command -> describeCommand(command, page));
         page.subsection("Commands for the hooks of an external failover manager");
         externalElectionCommands(root).forEach((name, description) -> page.item("mfsha " + name, description));
@@ -64,10 +67,13 @@ public final class CommandsPage {
                 .item("/etc/mfs/mfsha.d", "hooks installed by the operator")
                 .item(
                         "/usr/share/mfsha",
-                        "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and keepalived, the Ansible role, Prometheus alerts and a Grafana dashboard")
+                        "hooks shipped with mfsha, for the MooseFS web monitor, ucarp and "
+                                + "keepalived, the Ansible role, Prometheus alerts and a Grafana dashboard")
                 .item(
                         "/var/lib/mfsha",
-                        "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for this node and only in its current state, so do not copy it to another node or restore it from a backup or snapshot")
+                        "`DATA_PATH`, which contains all state that mfsha writes; it is valid only for "
+                                + "this node and only in its current state, so do not copy it to another node or "
+                                + "restore it from a backup or snapshot")
                 .item(
                         "DATA_PATH/voter-state, in-sync, election-settings, session, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
@@ -76,7 +82,8 @@ public final class CommandsPage {
                 .item("DATA_PATH/maintenance", "exists while this node is in maintenance mode (`mfsha maintenance`)")
                 .item(
                         "DATA_PATH/replicas/N",
-                        "a replica directory, with a metadata checkpoint and changelog in MooseFS format; the newest one is in use")
+                        "a replica directory, with a metadata checkpoint and "
+                                + "changelog in MooseFS format; the newest one is in use")
                 .item(
                         "DATA_PATH/leader-log",
                         "leader log, the leader's second copy of the changelog that its mfsmaster writes")
@@ -86,7 +93,8 @@ public final class CommandsPage {
                 .item("DATA_PATH/history.jsonl, lost", "takeover history, and the changes lost in each takeover")
                 .item(
                         "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
-                        "MooseFS configuration distributed by `mfsha apply`, the latest configuration version known to exist, and the one last written to mfsha.cfg")
+                        "MooseFS configuration distributed by `mfsha apply`, the latest configuration "
+                                + "version known to exist, and the one last written to mfsha.cfg")
                 .item(
                         "DATA_PATH/skipped-entries",
                         "changelog entries that this node's standby skips (`mfsha skip-entry`)")
@@ -94,7 +102,8 @@ public final class CommandsPage {
                 .item("DATA_PATH/verifications.jsonl", "results of `mfsha verify`")
                 .item(
                         "DATA_PATH/run",
-                        "configuration (`mfsmaster-N.cfg`) and output (`mfsmaster-N.log`) of the mfsmaster that runs on replica N");
+                        "configuration (`mfsmaster-N.cfg`) and output "
+                                + "(`mfsmaster-N.log`) of the mfsmaster that runs on replica N");
     }
 
     /**

@@ -104,7 +104,8 @@ final class StatusTest {
                 m1 (here)  candidate  leader      yes    4:1234567  0 entries     -          -
                 m2         candidate  rebuilding  NO     4:1230000  4567 entries  85 ms ago  -3 ms
 
-                Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z; serving after 81.0 ms; 1 changes were LOST
+                Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z; serving after 81.0 ms; 1 changes \
+                were LOST
 
                 Problems:
                   - [config-drift] mfsexports.cfg differs between m1 and m2
@@ -193,7 +194,8 @@ final class StatusTest {
                 Leader:     m1, epoch 4
                 Virtual IP: 10.77.0.100/24 on m1
                 In sync:    none; replication is asynchronous
-                Paused:     until 2026-01-01T01:00:00Z (59 min left); failover is disabled, and m1 remains the leader even without a quorum [root@m2: a new switch]
+                Paused:     until 2026-01-01T01:00:00Z (59 min left); failover is disabled, and m1 remains the leader \
+                even without a quorum [root@m2: a new switch]
                 """);
         assertThat(StatusText.render(paused(PauseView.Phase.VOTER_PAUSED)))
                 .contains("the paused leader m1 is unreachable");
@@ -210,7 +212,8 @@ final class StatusTest {
         Status status = StatusExamples.recovering(status(Optional.of("m1")), StatusExamples.registering(9_000));
 
         assertThat(StatusText.render(status)).contains("""
-                Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining (paced to serve clients first)
+                Recovery:   registering chunks, 8,400,000 of 20,000,000 copies (42%), about 15 s remaining (paced to \
+                serve clients first)
                             chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
                             waiting for chunkservers to register their chunks
                 """);
