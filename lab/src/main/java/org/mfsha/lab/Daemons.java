@@ -80,15 +80,29 @@ final class Daemons {
     }
 
     void startChunkserver(Host host) throws IOException, InterruptedException {
-        String program = "mfschunkserver";
+        writeChunkIndex(host);
+        launchChunkserver(host);
+    }
+
+    /** Performs the slow part of a chunkserver's start. */
+    void prepare(Host host) throws IOException, InterruptedException {
+        new Power(spec).boot(host);
+        writeChunkIndex(host);
+    }
+
+    private void writeChunkIndex(Host host) throws IOException, InterruptedException {
         if (spec.files() > 0
                 && host.kind() == HostKind.CHUNKSERVER
-                && host.processes(new ProcessSelector.Named(program)).isEmpty()) {
+                && host.processes(new ProcessSelector.Named("mfschunkserver")).isEmpty()) {
             ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
         }
+    }
+
+    /** Starts a chunkserver after {@link #prepare}. */
+    void launchChunkserver(Host host) throws IOException, InterruptedException {
         startMooseFsDaemon(
                 host,
-                program,
+                "mfschunkserver",
                 pid -> host.namespace().contains(pid)
                         && HostProcess.isConnected(pid, spec.ports().chunkservers()));
     }

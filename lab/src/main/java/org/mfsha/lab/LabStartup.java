@@ -58,11 +58,30 @@ final class LabStartup {
         }
     }
 
+    /**
+     * The generated metadata lists no chunkservers, so they start together. MooseFS 4 could otherwise delete copies
+     * (docs/reference/moosefs-defects.md).
+     */
     void startHostsWithoutAgents() throws IOException, InterruptedException {
+        forHostsWithoutAgents(daemons::prepare);
+        forHostsWithoutAgents(host -> {
+            if (host.kind() == HostKind.CHUNKSERVER) {
+                daemons.launchChunkserver(host);
+            } else {
+                daemons.start(host);
+            }
+        });
+    }
+
+    private interface Step {
+        void run(Host host) throws IOException, InterruptedException;
+    }
+
+    private void forHostsWithoutAgents(Step step) throws IOException, InterruptedException {
         List<Callable<Host>> starts = hosts.stream()
                 .filter(host -> !host.hasAgent())
                 .<Callable<Host>>map(host -> () -> {
-                    daemons.start(host);
+                    step.run(host);
                     return host;
                 })
                 .toList();

@@ -55,10 +55,16 @@ public final class SurplusCopies {
                 Files.writeString(Path.of(file), file);
             }
         }
-        Await.until(
-                "all copies of the new files",
-                TIMEOUT,
-                () -> copies().stream().allMatch(file -> file.listed().size() > file.goal()));
+        Await.until("all copies of the new files", TIMEOUT, () -> {
+            List<Copies> incomplete = copies().stream()
+                    .filter(file -> file.listed().size() <= file.goal())
+                    .toList();
+            // A chunkserver that has just started gets no new chunks, and replication starts only after a minute.
+            for (Copies file : incomplete) {
+                Files.writeString(Path.of(file.file()), file.file());
+            }
+            return incomplete.isEmpty();
+        });
         setDelay(perDeletion);
         for (int goal = 1; goal < chunkservers.size(); goal++) {
             setGoal(goal, "a", files(goal));
