@@ -221,7 +221,7 @@ final class ArchitectureTest {
 
     /**
      * A switch on the operation, or a comparison of its name, would ignore a newly declared operation. Decisions use
-     * the declared effects. The exceptions only produce text, or handle unrecognized operations.
+     * the declared effects. The exceptions only produce reports, or handle unrecognized operations.
      */
     @Test
     void onlyListedClassesSwitchOnChangelogOperationsOrReadTheirNames() {
@@ -229,6 +229,7 @@ final class ArchitectureTest {
                                 || isTo(access, ChangelogEntry.class, "operationName"))
                         .map(access -> access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", "")))
                 .containsOnly(
+                        "Bookkeeping",
                         "ChangelogOperation",
                         "LostChangeDescriber",
                         "ParsedEntry",

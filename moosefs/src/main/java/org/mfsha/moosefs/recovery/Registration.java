@@ -94,6 +94,10 @@ public final class Registration {
     private int connected;
     private int expected;
     private boolean absent = true;
+
+    /** mfsmaster does not always report a scan, and may then delete copies (docs/reference/moosefs-defects.md). */
+    private boolean scanning;
+
     private int maxConnected;
     private long lastArrivalAt;
     private long fewestMissing = Long.MAX_VALUE;
@@ -136,6 +140,7 @@ public final class Registration {
                 : (int) list.servers().stream()
                         .filter(server -> server.connected() || !server.maintenance())
                         .count();
+        scanning = missing > 0 && list.servers().stream().anyMatch(server -> server.connected() && !server.hasDisks());
         absent = connected < list.servers().size();
         if (connected > maxConnected) {
             maxConnected = connected;
@@ -196,7 +201,7 @@ public final class Registration {
     }
 
     private boolean isRegistering() {
-        return chunks.map(ChunkProgress::registering).orElse(false);
+        return scanning || chunks.map(ChunkProgress::registering).orElse(false);
     }
 
     private long stalledFor(long now) {

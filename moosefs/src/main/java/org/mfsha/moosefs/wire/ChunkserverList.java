@@ -31,8 +31,10 @@ public record ChunkserverList(List<Chunkserver> servers) {
      * @param version its MooseFS version; 0.0.0 if it is not connected
      * @param connected whether its registration has started and its connection is still open
      * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
+     * @param hasDisks whether it has reported any space, which it does not until it has scanned a disk
      */
-    public record Chunkserver(String address, int port, MooseVersion version, boolean connected, boolean maintenance) {
+    public record Chunkserver(
+            String address, int port, MooseVersion version, boolean connected, boolean maintenance, boolean hasDisks) {
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
         public String endpoint() {
             return address + ":" + port;
@@ -71,8 +73,13 @@ public record ChunkserverList(List<Chunkserver> servers) {
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
         int port = in.i32() >>> Short.SIZE; // followed by the id
-        in.skip(8 + 8 + 4); // used and total space, chunks
-        in.skip(8 + 8 + 4 + 4 + 4 + 4 + 4 + 1); // marked-for-removal space and chunks, errors, load, grace, labels
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0);
+        boolean hasDisks = false;
+        for (int kind = 0; kind < 2; kind++) { // regular disks, and those that are marked for removal
+            in.skip(8); // used space
+            hasDisks |= in.i64() != 0;
+            in.skip(4); // chunks
+        }
+        in.skip(4 + 4 + 4 + 4 + 1); // errors, load, grace, labels, removal status
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, hasDisks);
     }
 }

@@ -26,7 +26,7 @@ class DeletionCheckTest {
     private long now;
 
     private static Chunkserver server(int host, int port, boolean connected) {
-        return new Chunkserver("10.0.0." + host, port, new MooseVersion(4, 59, 2), connected, false);
+        return new Chunkserver("10.0.0." + host, port, new MooseVersion(4, 59, 2), connected, false, true);
     }
 
     private void registered(Chunkserver... servers) {

@@ -24,7 +24,8 @@ final class RegistrationTest {
     /**
      * Feeds one poll result to the registration and returns the resulting progress.
      *
-     * @param servers one character for each of 10.0.0.0, 10.0.0.1, ...: + connected, - absent, m absent for maintenance
+     * @param servers one character for each of 10.0.0.0, 10.0.0.1, ...: + connected, - absent, m absent for
+     *     maintenance, s connected but still scanning its disks
      */
     private Progress sample(long millis, String servers, long copies, boolean registering) {
         var list = IntStream.range(0, servers.length())
@@ -32,8 +33,9 @@ final class RegistrationTest {
                         "10.0.0." + i,
                         9422,
                         new MooseVersion(4, 59, 2),
-                        servers.charAt(i) == '+',
-                        servers.charAt(i) == 'm'))
+                        servers.charAt(i) == '+' || servers.charAt(i) == 's',
+                        servers.charAt(i) == 'm',
+                        servers.charAt(i) == '+'))
                 .toList();
         registration.observe(
                 new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, registering), nanos(millis));
@@ -97,6 +99,14 @@ final class RegistrationTest {
                 .returns(true, Progress::writable)
                 .returns(false, Progress::finished);
         assertThat(sample(80_000, "++-", 660, false).finished()).isTrue();
+    }
+
+    @Test
+    void waitsForAChunkserverThatHasJustStartedAndAnnouncedNoChunksYet() {
+        sample(1_000, "++s", 660, false);
+
+        assertThat(sample(10_000, "++s", 660, false).finished()).isFalse();
+        assertThat(sample(11_000, "++s", 1_000, false).finished()).isTrue();
     }
 
     @Test

@@ -113,7 +113,7 @@ final class Leader {
             var version = MooseVersion.ofWire(Wire.version(simulation.settings.major()));
             List<ChunkserverList.Chunkserver> servers = simulation.chunkservers.stream()
                     .map(server -> new ChunkserverList.Chunkserver(
-                            server.address(), 9422, version, master.chunks.isConnected(server), false))
+                            server.address(), 9422, version, master.chunks.isConnected(server), false, true))
                     .toList();
             registration.observe(new ChunkserverList(servers), master.chunks.progress(), events.now());
         }

@@ -33,9 +33,9 @@ class MasterProbeTest {
             MooseVersion none = new MooseVersion(0, 0, 0);
             assertThat(servers.servers())
                     .containsExactly(
-                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false),
-                            new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false),
-                            new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true));
+                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false, true),
+                            new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false, false),
+                            new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true, false));
             assertThat(servers.allConnected()).isFalse();
         }
     }
@@ -143,6 +143,7 @@ class MasterProbeTest {
                 .putInt(flagsAndVersion)
                 .putInt(0x0a000000 | host)
                 .putShort(8 + secondAddressBytes, (short) 9422)
+                .putLong(20 + secondAddressBytes, host == 1 ? 1 << 30 : 0) // total space
                 .array();
     }
 }

@@ -85,7 +85,7 @@ final class MooseFsChecksTest {
         private static final MooseVersion VERSION = new MooseVersion(4, 59, 2);
 
         private ServingCheck check(MasterInfo master, boolean connected) {
-            Chunkserver server = new Chunkserver("10.77.0.31", 9422, VERSION, connected, false);
+            Chunkserver server = new Chunkserver("10.77.0.31", 9422, VERSION, connected, false, true);
             return new ServingCheck(master, new ChunkserverList(List.of(server)), 0, new ClientList(List.of()));
         }
 
@@ -141,8 +141,9 @@ final class MooseFsChecksTest {
                     new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
                     new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
                     new Client(1, "10.77.0.42", master.version())));
-            var older = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", 9422, VERSION, true, false)));
-            var same = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", 9422, master.version(), true, false)));
+            var older = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", 9422, VERSION, true, false, true)));
+            var same = new ChunkserverList(
+                    List.of(new Chunkserver("10.77.0.31", 9422, master.version(), true, false, true)));
 
             assertThat(onlyFinding(new ServingCheck(master, older, 0, clients)).summary())
                     .isEqualTo("some chunkservers are older than mfsmaster 4.60.0: 10.77.0.31 (4.59.2)");
