@@ -41,7 +41,7 @@ final class LostHostReset {
     private static final int PROBE_TIMEOUT_MILLIS = 100;
     private static final Duration MIN_SILENCE = Duration.ofSeconds(2);
 
-    /** By this time after the last heartbeat, mfsmaster no longer directs clients to the chunkserver. */
+    /** By this time after a host's last reply, mfsmaster no longer directs clients to the chunkserver. */
     private static final long WATCH_MILLIS = 30_000;
 
     /** The second retransmission follows the original segment after at least 0.6 s. */
@@ -107,15 +107,19 @@ final class LostHostReset {
         } catch (ConnectException _) {
             // The refusal shows that only the agent has stopped.
         } catch (IOException _) {
-            Long last = answeredAt.get(agent.getAddress());
-            return last == null || BootClock.nanos() - last >= MIN_SILENCE.toNanos();
+            return !hasAnsweredWithin(agent.getAddress(), MIN_SILENCE);
         }
         answeredAt.put(agent.getAddress(), BootClock.nanos());
         return false;
     }
 
+    private boolean hasAnsweredWithin(InetAddress host, Duration time) {
+        Long last = answeredAt.get(host);
+        return last != null && BootClock.nanos() - last < time.toNanos();
+    }
+
     /** Returns nothing unless this node hears a quorum. Otherwise it may be the one that is cut off. */
-    private static Set<InetAddress> lostAddresses(Cluster cluster) {
+    private Set<InetAddress> lostAddresses(Cluster cluster) {
         ClusterConfig config = cluster.members().cluster();
         Set<InetAddress> lost = new HashSet<>();
         int votes = config.isVoter(config.self().name()) ? 1 : 0;
@@ -123,8 +127,13 @@ final class LostHostReset {
             Optional<PeerTable.LastSeen> seen = cluster.peers().of(new NodeId(peer.name()));
             if (seen.filter(PeerTable.LastSeen::isReachable).isPresent()) {
                 votes += config.isVoter(peer.name()) ? 1 : 0;
-            } else if (seen.filter(last -> last.ageMillis() < WATCH_MILLIS).isPresent()) {
-                lost.addAll(peer.addresses().ipv4());
+            } else {
+                boolean recent =
+                        seen.filter(last -> last.ageMillis() < WATCH_MILLIS).isPresent();
+                // A host can outlive its agent for any time.
+                peer.addresses().ipv4().stream()
+                        .filter(host -> recent || hasAnsweredWithin(host, Duration.ofMillis(WATCH_MILLIS)))
+                        .forEach(lost::add);
             }
         }
         return votes >= config.quorumSize() ? lost : Set.of();

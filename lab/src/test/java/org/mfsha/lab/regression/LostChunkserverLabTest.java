@@ -3,6 +3,7 @@ package org.mfsha.lab.regression;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.ProcessSelector;
@@ -23,6 +24,8 @@ class LostChunkserverLabTest extends TwoMountsTests {
         while (files < 50 || cluster.leader().node(standby).orElseThrow().reachable()) {
             Files.writeString(first.resolve("file" + files++ % 50), "old");
         }
+        // The agents must keep watching a host whose agent has been stopped for longer than their 30 s.
+        Thread.sleep(Duration.ofSeconds(30));
         // Synchronous replication can hold the master's messages in the same way.
         cluster.on(
                 standby,
