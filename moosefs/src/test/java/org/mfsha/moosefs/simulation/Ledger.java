@@ -49,6 +49,7 @@ final class Ledger {
         boolean missed;
 
         boolean refused;
+        boolean lostLock;
         boolean soleWriter;
 
         Change(OpenFile file, int cell, long value) {
@@ -204,7 +205,17 @@ final class Ledger {
             return Optional.of("its write had failed repeatedly");
         }
         return Optional.of("its stalled write lost its lock before the last takeover")
-                .filter(_ -> append.lockedAt < releasedAt.getOrDefault(inode, Long.MIN_VALUE));
+                .filter(_ -> hasLostLock(append));
+    }
+
+    private boolean hasLostLock(Change change) {
+        return change.lostLock || change.lockedAt < releasedAt.getOrDefault(change.file.inode, Long.MIN_VALUE);
+    }
+
+    /** Records that a write has ended without storing the change. */
+    void deferred(Change change) {
+        change.lostLock = hasLostLock(change);
+        change.lockedAt = Long.MAX_VALUE;
     }
 
     /** Returns the action that confirms the truncation. */

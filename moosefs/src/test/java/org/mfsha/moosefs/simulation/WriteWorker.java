@@ -185,7 +185,7 @@ final class WriteWorker {
             }
             ended = true;
             current = Optional.empty();
-            buffered.forEach(change -> change.lockedAt = Long.MAX_VALUE);
+            buffered.forEach(simulation.ledger::deferred);
             long length = location.fileLength();
             for (Ledger.Change change : stored) {
                 length = Math.max(length, (change.cell + 1) * cellBytes);
