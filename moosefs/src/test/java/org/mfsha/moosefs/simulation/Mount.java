@@ -144,9 +144,10 @@ final class Mount {
         return cutOffUntil > 0;
     }
 
-    /** Returns whether it has just returned from an absence, without having passed through this master's proxy. */
+    /** Returns whether it has just returned, after this master's proxy or an earlier one had stopped waiting for it. */
     boolean mayResendAfterRecovery(Master master) {
-        return wasCutOff() && handedOverAt < master.startedAt && events.now() - registeredAt < 11 * SECOND;
+        boolean missedProxy = handedOverAt < master.startedAt || cutOffUntil - lostMasterAt >= 15 * SECOND;
+        return wasCutOff() && missedProxy && events.now() - registeredAt < 11 * SECOND;
     }
 
     private boolean isCutOff() {
