@@ -3,7 +3,7 @@ package org.mfsha.agent.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,21 +29,32 @@ final class InSyncWriterTest {
 
     @Test
     void reportsBlockedWriteWithoutBlockingCaller() throws IOException, InterruptedException {
-        Path pipe = directory.resolve("in-sync.spare");
-        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
-                .isZero();
+        Path spare = Files.createFile(directory.resolve("in-sync.spare"));
+        // While another process holds a lease on the file, opening it for writing blocks (fcntl(2), F_SETLEASE).
+        Process holder = new ProcessBuilder("python3", "-c", """
+                import fcntl, signal, sys
+                signal.signal(signal.SIGIO, signal.SIG_IGN)
+                file = open(sys.argv[1])
+                fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK)
+                print("held", flush=True)
+                sys.stdin.read()
+                """, spare.toString())
+                .redirectErrorStream(true)
+                .start();
         var writer = new InSyncWriter(directory, Duration.ofMillis(50));
-        writer.start();
-        writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
-        Await.until("the blocked write is reported", () -> writer.problem().isPresent());
-        assertThat(writer.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
-        // The open pipe unblocks this write and the following ones.
-        try (var _ = new RandomAccessFile(pipe.toFile(), "rw")) {
-            Await.until(
-                    "the blocked write is no longer reported",
-                    () -> writer.problem()
-                            .filter(problem -> problem.message().contains("has been blocked"))
-                            .isEmpty());
+        try {
+            assertThat(holder.inputReader().readLine()).isEqualTo("held");
+            writer.start();
+            writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
+            Await.until("the blocked write is reported", () -> writer.problem().isPresent());
+            assertThat(writer.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
+        } finally {
+            holder.destroy();
         }
+        Await.until(
+                "the blocked write is no longer reported",
+                () -> writer.problem()
+                        .filter(problem -> problem.message().contains("has been blocked"))
+                        .isEmpty());
     }
 }
