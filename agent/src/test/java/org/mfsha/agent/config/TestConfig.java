@@ -8,7 +8,10 @@ import java.util.Map;
 import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.config.MasterPorts;
 
-/** Builds a configuration without a file and without checking this host. A key that is not set has its default. */
+/**
+ * Builds a configuration without a file and without checking this host. A key that is not set has its default, or a
+ * path that cannot exist.
+ */
 public final class TestConfig {
     private final ClusterConfig cluster;
     private final Map<String, String> values = new HashMap<>();
@@ -18,6 +21,10 @@ public final class TestConfig {
 
     public TestConfig(ClusterConfig cluster) {
         this.cluster = cluster;
+        // Tests run as root, and must not reach the files of an installation on this machine.
+        Key.ALL.stream()
+                .filter(key -> key.defaultText.startsWith("/"))
+                .forEach(key -> values.put(key.name, "/proc/nonexistent" + key.defaultText));
     }
 
     /** Starts the configuration of a cluster that has only one candidate. */

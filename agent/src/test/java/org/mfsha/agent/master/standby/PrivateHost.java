@@ -255,7 +255,10 @@ public final class PrivateHost implements AutoCloseable {
                 .set("MASTER_CFG", root.resolve("mfsmaster.cfg"))
                 .set("MASTER_DATA_PATH", root.resolve("installation"))
                 .set("DATA_PATH", root.resolve("data"))
+                .set("KEY_FILE", root.resolve("key"))
                 .set("GUARD_PROGRAM", guard)
+                .set("START_TIMEOUT_MILLIS", 10_000)
+                .set("CHUNKSERVER_WAIT_MILLIS", 1_000)
                 .set("SYNCHRONOUS", "off")
                 .build();
     }
