@@ -12,14 +12,15 @@ RECORD = {
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
     "outcome": {"ok", "timed-out", "failed"},
 }
-LOAD = {"threads": int, "operations_per_second": list, "cpu_milli": dict, "resident_kib": dict}
+TURNS = {"operations_per_second": [int], "operations": int, "cpu_ms": {str: int}}
+LOAD = {"operation": {"read", "change"}, "connections": int, "plain": TURNS, "mfsha": TURNS}
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 RESULTS = {
     "stall": STALL,
     "converged": STALL,
     "registration": {"paced": {"registered_ms": int}, "unpaced": {"registered_ms": int}},
     "demo": {"transcript": str},
-    "overhead": {"replicas": {str: [LOAD]}},
+    "overhead": {"loads": [LOAD], "idle": {str: {"cpu_milli": int, "resident_kib": int}}},
     "sizes": {"measured": {str: NUMBER}},
     "protection": {"measured": {str: NUMBER}},
     "retry-errors": {"failed_jobs": [int]},

@@ -43,13 +43,10 @@ class Data:
         reference = min(self.of_kind("stall"), key=lambda each: each.name != HEADLINE)
         return cell.environment == reference.environment
 
-    def loads(self, replica, threads):
-        """Returns one load of the overhead cell by the index of its trial."""
-        return {
-            index: load
-            for index, result in enumerate(self.cell("overhead").results)
-            for load in result["replicas"].get(replica, []) if load["threads"] == threads
-        }
+    def loads(self, operation, connections):
+        """Returns one load of the overhead cell from each trial."""
+        loads = (load for trial in self.cell("overhead").values("loads") for load in trial)
+        return [load for load in loads if (load["operation"], load["connections"]) == (operation, connections)]
 
     def text(self, name):
         if not (self.docs / name).exists():
@@ -129,20 +126,22 @@ class Figures:
         jobs = len(losses) * cell.parameters["jobs"]
         return f"{100 * sum(losses) / jobs:.1f} % ({sum(losses)} of {jobs} jobs in {len(losses)} host losses)"
 
-    def throughput(self, replica, threads, baseline="none"):
-        """The median throughput in percent of the baseline's in the corresponding turn."""
-        loads, baselines = (self._data.loads(each, int(threads)) for each in (replica, baseline))
-        trials = (zip(loads[n]["operations_per_second"], baselines[n]["operations_per_second"]) for n in loads if n in baselines)
-        return f"{middle(middle(100 * rate / base for rate, base in turns if base) for turns in trials):.0f} %"
+    def throughput(self, operation, connections):
+        """mfsha's throughput in percent of the plain mfsmaster's in the preceding turn."""
+        trials = (
+            zip(load["mfsha"]["operations_per_second"], load["plain"]["operations_per_second"])
+            for load in self._data.loads(operation, int(connections))
+        )
+        return f"{middle(middle(100 * mfsha / plain for mfsha, plain in turns) for turns in trials):.0f} %"
 
-    def _idle(self, measurement, host):
-        return middle(load[measurement][f"{host} agent"] for load in self._data.loads("mfsha", 0).values())
+    def _idle(self, measurement, role):
+        return middle(idle[role][measurement] for idle in self._data.cell("overhead").values("idle"))
 
-    def idle_cpu(self, host):
-        return f"{self._idle('cpu_milli', host) / 10:.1f} %"
+    def idle_cpu(self, role):
+        return f"{self._idle('cpu_milli', role) / 10:.1f} %"
 
-    def idle_memory(self, host):
-        return f"{self._idle('resident_kib', host) / 1024:.0f} MiB"
+    def idle_memory(self, role):
+        return f"{self._idle('resident_kib', role) / 1024:.0f} MiB"
 
     def append_stall(self):
         """The median of the slowest appends, over the host losses in which no other operation was slower."""

@@ -3,7 +3,7 @@ from statistics import median
 
 from . import registration
 from .cells import DEMO_EXCERPT, NoData
-from .figures import CHUNK_COPIES, Figures, seconds
+from .figures import CHUNK_COPIES, Figures, middle, seconds
 
 TARGET_FILES, TARGET_MS = 10_000_000, 2000
 
@@ -88,19 +88,23 @@ def pacing(data):
     return table(["chunkservers", "registration", "metadata job", "small files", "stall", "errors", "registered"], rows)
 
 
+def overhead_row(data, operation, connections):
+    loads = data.loads(operation, connections)
+    rate = middle(median(load["plain"]["operations_per_second"]) for load in loads)
+    micros = (
+        median(1000 * load[cluster]["cpu_ms"][process] / load[cluster]["operations"] for load in loads)
+        for cluster, process in (("plain", "mfsmaster"), ("mfsha", "mfsmaster"), ("mfsha", "agent"))
+    )
+    ratio = Figures(data).throughput(operation, connections)
+    return [f"{operation}s", connections, f"{round(rate, -2):,.0f}", ratio, *(f"{each:.1f}" for each in micros)]
+
+
 def overhead(data):
-    figures = Figures(data)
-    threads = [count for count in (1, 4, 16, 64) if data.loads("none", count)]
-    comparisons = [
-        ("mfsmetalogger", "no replica", "mfsmetalogger", "none"),
-        ("mfsha", "no replica", "mfsha", "none"),
-        ("mfsha, synchronous", "mfsha, asynchronous", "mfsha-synchronous", "mfsha-asynchronous"),
+    headers = [
+        "load", "connections", "plain, per second", "with mfsha",
+        "plain mfsmaster, µs", "mfsha's mfsmaster, µs", "leader's agent, µs",
     ]
-    rows = [
-        [label, baseline_label, *(figures.throughput(replica, count, baseline) for count in threads)]
-        for label, baseline_label, replica, baseline in comparisons
-    ]
-    return table(["throughput with", "relative to", *(f"{count} thread{'s' * (count > 1)}" for count in threads)], rows)
+    return table(headers, [overhead_row(data, kind, count) for kind in ("read", "change") for count in (1, 32)])
 
 
 def median_size(trials, name):
@@ -111,8 +115,7 @@ def median_size(trials, name):
 def resources(data):
     """Returns the resource usage of idle agents, followed by the sizes if they have been measured."""
     figures = Figures(data)
-    roles = {"leader": "m1", "standby": "m2", "witness": "w1"}
-    rows = [[role, figures.idle_memory(host), figures.idle_cpu(host)] for role, host in roles.items()]
+    rows = [[role, figures.idle_memory(role), figures.idle_cpu(role)] for role in ("leader", "standby", "witness")]
     text = table(["idle agent", "resident memory", "share of one CPU"], rows)
     sizes = sorted(data.of_kind("sizes"), key=lambda cell: cell.parameters["files"])
     if sizes:

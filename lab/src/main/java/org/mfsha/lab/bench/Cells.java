@@ -20,7 +20,6 @@ final class Cells {
     private static final long MILLION = 1_000_000;
     private static final int LOSS_TRIALS = 4;
     private static final int FAULTS_PER_TRIAL = 10;
-    private static final long OVERHEAD_FILES = 10_000;
 
     /** The cells that the report compares with each other. They must come from one machine. */
     static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
@@ -36,13 +35,7 @@ final class Cells {
             losses("host-loss", "--hosts", true, LOSS_TRIALS),
             losses("partition", "--partitions", true, 2),
             losses("host-loss", "--hosts", false, LOSS_TRIALS),
-            new Cell(
-                    "overhead",
-                    "overhead",
-                    TRIALS,
-                    330,
-                    Map.of("files", OVERHEAD_FILES),
-                    (runner, _) -> runner.overhead(OVERHEAD_FILES)),
+            new Cell("overhead", "overhead", TRIALS, 70, Map.of(), (runner, _) -> runner.overhead()),
             new Cell(
                     "protection-5m",
                     "protection",

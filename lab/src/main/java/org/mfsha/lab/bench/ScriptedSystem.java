@@ -305,7 +305,7 @@ final class ScriptedSystem implements SystemUnderTest {
      * Makes a stock mfsmaster write its changelog as mfsha's does. With the default mode, 0, it would not be
      * comparable.
      */
-    static void setSaveMode(Host host) throws IOException {
+    private static void setSaveMode(Host host) throws IOException {
         Files.writeString(host.etc("mfsmaster.cfg"), "CHANGELOG_SAVE_MODE = 1\n", StandardOpenOption.APPEND);
     }
 }

@@ -8,17 +8,15 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
-import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.experiment.Demo;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Losses;
@@ -34,15 +32,8 @@ import tools.jackson.jr.ob.JSON;
  */
 @Command(name = "trials")
 public final class TrialRunner extends Experiment {
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
-
-    /** The numbers of concurrent client threads for measuring the overhead of replication. */
-    private static final List<Integer> REPLICATION_THREAD_COUNTS = List.of(1, 4, 16);
-
-    /** The numbers of concurrent client threads for measuring the overhead of synchronous replication. */
-    private static final List<Integer> SYNCHRONOUS_THREAD_COUNTS = List.of(1, 4, 16, 64);
-
     private RecoverySeries series;
+    private Optional<OverheadTrial> overhead = Optional.empty();
 
     /** Serves requests until the input ends. */
     public static void main(String[] arguments) {
@@ -155,53 +146,17 @@ public final class TrialRunner extends Experiment {
         }
     }
 
-    Result overhead(long files) throws IOException, InterruptedException, TimeoutException {
-        Map<String, List<Map<String, Object>>> replicas = new LinkedHashMap<>(measureSynchronous(files));
-        replicas.putAll(measureReplication(files));
-        return Result.ok(Map.of("replicas", replicas));
+    /** All trials of a process share their clusters, because an agent needs minutes to compile its periodic tasks. */
+    Result overhead() throws IOException, InterruptedException, TimeoutException {
+        if (overhead.isEmpty()) {
+            LabCleanup plain = guard(Lab.up(nextCluster().asBare().withHosts(1, 0, 2, 2)), "overhead-plain");
+            LabCleanup mfsha = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 2)), "overhead-mfsha");
+            overhead = Optional.of(new OverheadTrial(plain.lab(), mfsha.lab()));
+        }
+        return overhead.get().run();
     }
 
     private LabCleanup guard(Lab lab, String name) {
         return LabCleanup.register(lab, output().resolve(name));
-    }
-
-    private Map<String, List<Map<String, Object>>> measureSynchronous(long files)
-            throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup asyncCluster = guard(
-                        Lab.up(nextCluster().withFiles(files), lab -> disableSynchronousReplication(lab)),
-                        "overhead-" + OverheadTrial.ASYNCHRONOUS);
-                LabCleanup syncCluster =
-                        guard(Lab.up(nextCluster().withFiles(files)), "overhead-" + OverheadTrial.SYNCHRONOUS)) {
-            asyncCluster.lab().awaitHot(asyncCluster.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
-            syncCluster.lab().awaitSynchronous(START_TIMEOUT);
-            Map<String, Lab> clusters = new LinkedHashMap<>();
-            clusters.put(OverheadTrial.ASYNCHRONOUS, asyncCluster.lab());
-            clusters.put(OverheadTrial.SYNCHRONOUS, syncCluster.lab());
-            return new OverheadTrial(clusters, SYNCHRONOUS_THREAD_COUNTS).run();
-        }
-    }
-
-    private Map<String, List<Map<String, Object>>> measureReplication(long files)
-            throws IOException, InterruptedException, TimeoutException {
-        LabSpec stock = nextCluster().withFiles(files).asBare().withHosts(1, 0, 2, 2);
-        LabSpec withMetalogger =
-                nextCluster().withFiles(files).asBare().withHosts(1, 0, 2, 2).withMetaloggers(1);
-        Lab.Preparation setSaveMode = lab -> ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
-        Lab.Preparation asynchronous = lab -> {
-            ScriptedSystem.setSaveMode(lab.host(SystemUnderTest.FIRST_LEADER));
-            disableSynchronousReplication(lab);
-        };
-        try (LabCleanup standalone = guard(Lab.up(stock, setSaveMode), "overhead-" + OverheadTrial.NO_REPLICA);
-                LabCleanup metalogger =
-                        guard(Lab.up(withMetalogger, setSaveMode), "overhead-" + OverheadTrial.METALOGGER);
-                LabCleanup standby = guard(
-                        Lab.up(nextCluster().withFiles(files), asynchronous), "overhead-" + OverheadTrial.MFSHA)) {
-            standby.lab().awaitHot(standby.lab().otherCandidate(SystemUnderTest.FIRST_LEADER), START_TIMEOUT);
-            Map<String, Lab> clusters = new LinkedHashMap<>();
-            clusters.put(OverheadTrial.NO_REPLICA, standalone.lab());
-            clusters.put(OverheadTrial.METALOGGER, metalogger.lab());
-            clusters.put(OverheadTrial.MFSHA, standby.lab());
-            return new OverheadTrial(clusters, REPLICATION_THREAD_COUNTS).run();
-        }
     }
 }

@@ -57,6 +57,13 @@ public record AgentClient(Path controlSocket) {
         return AgentStatus.from(request("status", STATUS_REQUEST, REPLY_TIMEOUT));
     }
 
+    /** Returns when the agent last saw the synchronous standbys change, in milliseconds since 1970. */
+    public long synchronousSinceMillis() throws IOException {
+        return JsonFields.of(request("status", Map.of(), REPLY_TIMEOUT))
+                .object("synchronous")
+                .instant("since");
+    }
+
     /** Returns the agent's takeover history, oldest first. */
     public List<TakeoverInfo> history() throws IOException {
         Object result = request("history", Map.of(), REPLY_TIMEOUT);

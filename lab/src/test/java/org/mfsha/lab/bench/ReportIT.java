@@ -225,12 +225,38 @@ class ReportIT {
         assertThat(report()).contains(">12.5 % (6 of 48 jobs in 6 host losses)<");
     }
 
+    /** Returns a trial in which each load has three turns, with 50, 40 and 90 % of the plain throughput. */
+    private static String overheadTrial() {
+        List<String> loads = new ArrayList<>();
+        for (String operation : List.of("read", "change")) {
+            for (int connections : List.of(1, 32)) {
+                loads.add("""
+                        {'operation': '%s', 'connections': %d, 'plain': {'operations_per_second': [2000, 1000, 500], \
+                        'operations': 2000, 'cpu_ms': {'mfsmaster': 10}}, \
+                        'mfsha': {'operations_per_second': [1000, 400, 450], \
+                        'operations': 1000, 'cpu_ms': {'mfsmaster': 7, 'agent': %d}}}\
+                        """.formatted(operation, connections, connections));
+            }
+        }
+        String agent = "{'cpu_milli': 15, 'resident_kib': 2048}";
+        String idle = "{'leader': " + agent + ", 'standby': " + agent + ", 'witness': " + agent + "}";
+        return record("overhead", "overhead", "{'loads': " + loads + ", 'idle': " + idle + "}");
+    }
+
+    @Test
+    void overheadComparesCorrespondingTurnsAndDividesCpuTimeByOperations() throws Exception {
+        Files.writeString(readme, "<!-- overhead -->\n<!-- end -->\n");
+        append("overhead", overheadTrial());
+        assertThat(report())
+                .contains("| reads | 1 | 1,000 | 50 % | 5.0 | 7.0 | 1.0 |")
+                .contains("| changes | 32 | 1,000 | 50 % | 5.0 | 7.0 | 32.0 |");
+    }
+
     @Test
     void sizesAreShownOnceTheyAreMeasured() throws Exception {
         Files.writeString(readme, "<!-- resources -->\n<!-- end -->\n");
-        String overhead = "docs/benchmarks/cells/overhead.jsonl";
-        Files.copy(ROOT.resolve(overhead), tree.resolve(overhead));
-        assertThat(report()).contains("| witness |").doesNotContain("files");
+        append("overhead", overheadTrial());
+        assertThat(report()).contains("| witness | 2 MiB | 1.5 % |").doesNotContain("files");
         append(
                 "sizes",
                 record("sizes", "sizes", "{'measured': {'disk, MiB': 10}}"),

@@ -35,7 +35,7 @@ public final class ReservationClient {
     private static final int TRUNCATE = 464;
     private static final int LIST_OPEN_FILES = 532;
     /** The magic number of a REGISTER request (MFSCommunication.h, FUSE_REGISTER_BLOB_ACL). */
-    static final String REGISTER_MAGIC = "DjI1GAQDULI5d2YjA26ypc3ovkhjvhciTQVx3CS4nYgtBoUcsljiVpsErJENHaw0";
+    public static final String REGISTER_MAGIC = "DjI1GAQDULI5d2YjA26ypc3ovkhjvhciTQVx3CS4nYgtBoUcsljiVpsErJENHaw0";
 
     private static final byte RECONNECT = 3;
     private static final byte OPENED_UPDATE_RESERVE = 1 | 2 | 8;
