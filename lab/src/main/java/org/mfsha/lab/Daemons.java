@@ -29,7 +29,22 @@ final class Daemons {
 
     /** Starts the daemons that the kind of the host requires. */
     void start(Host host) throws IOException, InterruptedException {
+        prepare(host);
+        launch(host);
+    }
+
+    /** Performs the slow first part of {@link #start}. */
+    void prepare(Host host) throws IOException, InterruptedException {
         new Power(spec).boot(host);
+        if (spec.files() > 0
+                && host.kind() == HostKind.CHUNKSERVER
+                && host.processes(new ProcessSelector.Named("mfschunkserver")).isEmpty()) {
+            ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
+        }
+    }
+
+    /** Performs the rest of {@link #start}, after {@link #prepare}. */
+    void launch(Host host) throws IOException, InterruptedException {
         switch (host.kind()) {
             case CANDIDATE, WITNESS -> {
                 if (!spec.bare()) {
@@ -80,26 +95,6 @@ final class Daemons {
     }
 
     void startChunkserver(Host host) throws IOException, InterruptedException {
-        writeChunkIndex(host);
-        launchChunkserver(host);
-    }
-
-    /** Performs the slow part of a chunkserver's start. */
-    void prepare(Host host) throws IOException, InterruptedException {
-        new Power(spec).boot(host);
-        writeChunkIndex(host);
-    }
-
-    private void writeChunkIndex(Host host) throws IOException, InterruptedException {
-        if (spec.files() > 0
-                && host.kind() == HostKind.CHUNKSERVER
-                && host.processes(new ProcessSelector.Named("mfschunkserver")).isEmpty()) {
-            ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
-        }
-    }
-
-    /** Starts a chunkserver after {@link #prepare}. */
-    void launchChunkserver(Host host) throws IOException, InterruptedException {
         startMooseFsDaemon(
                 host,
                 "mfschunkserver",

@@ -64,13 +64,7 @@ final class LabStartup {
      */
     void startHostsWithoutAgents() throws IOException, InterruptedException {
         forHostsWithoutAgents(daemons::prepare);
-        forHostsWithoutAgents(host -> {
-            if (host.kind() == HostKind.CHUNKSERVER) {
-                daemons.launchChunkserver(host);
-            } else {
-                daemons.start(host);
-            }
-        });
+        forHostsWithoutAgents(daemons::launch);
     }
 
     private interface Step {
