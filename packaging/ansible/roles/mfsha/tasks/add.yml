@@ -9,7 +9,7 @@
     argv: "{{ ['mfsha', 'member', 'add'] + mfsha_member_arguments }}"
   delegate_to: "{{ mfsha_source.host }}"
   register: mfsha_member_add
-  until: "'[no-heartbeat]' not in mfsha_member_add.stderr"
+  until: mfsha_member_add.stderr is not search(mfsha_no_heartbeat)
   retries: "{{ mfsha_timeout_seconds | int // 2 + 1 }}"
   delay: 2
   changed_when: true
