@@ -54,7 +54,7 @@ public final class HealthTable {
     }
 
     /** Stores the cluster-wide settings that a peer uses. */
-    synchronized void acceptSettings(String node, Map<String, String> values) {
+    public synchronized void acceptSettings(String node, Map<String, String> values) {
         settings.put(node, values);
     }
 

@@ -8,12 +8,14 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /**
  * The values of the keys of {@code mfsha.cfg} that must be equal on all nodes, which {@code mfsha apply} distributes.
@@ -100,6 +102,13 @@ public final class SharedSettings {
             }
         }
         return summary;
+    }
+
+    /** Returns the mode of replication in a peer's {@link #summary}; empty if it has none that is known here. */
+    public static Optional<SynchronousStandbys.Mode> synchronousIn(Map<String, String> summary) {
+        return Stream.of(SynchronousStandbys.Mode.values())
+                .filter(mode -> mode.name().equalsIgnoreCase(summary.get(Key.SYNCHRONOUS.name)))
+                .findFirst();
     }
 
     private Map<String, String> edits(Path file) throws ConfigException {

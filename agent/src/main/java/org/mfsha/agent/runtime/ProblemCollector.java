@@ -196,9 +196,7 @@ final class ProblemCollector {
                             + " see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
         for (Degradation degradation : node.degradations()) {
-            // A replaced leader keeps this cause, which agents of 0.1.0 rely on, although it no longer affects clients.
-            boolean replaced = degradation.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE && !isLeader;
-            ProblemId id = replaced ? ProblemId.LEADER_REPLACED : degradation.cause();
+            ProblemId id = degradation.cause().onNode(isLeader);
             problems.add(id.problem(node.name() + " is degraded: " + degradation.message()));
         }
         node.notReadyReason()

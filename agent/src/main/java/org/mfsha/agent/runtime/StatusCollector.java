@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
@@ -30,6 +31,7 @@ import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SharedSettings;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeId;
@@ -48,6 +50,8 @@ final class StatusCollector {
             ProblemId.CLIENTS_BLOCKED,
             "clients are blocked because SYNCHRONOUS is strict and no standby is in sync: "
                     + "start a standby, or set SYNCHRONOUS = on and run `mfsha reload`");
+    private static final Set<ProblemId> NETWORK_SYMPTOMS =
+            Set.of(ProblemId.VIRTUAL_IP_UNREACHABLE, ProblemId.NO_CHUNKSERVERS);
 
     private final Members members;
     private final PeerTable peers;
@@ -124,7 +128,7 @@ final class StatusCollector {
 
     /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */
     private static boolean explainsSilence(Problem problem) {
-        return problem.id().impact() == Impact.OUTAGE && problem.id() != ProblemId.VIRTUAL_IP_UNREACHABLE;
+        return problem.id().impact() == Impact.OUTAGE && !NETWORK_SYMPTOMS.contains(problem.id());
     }
 
     /** Returns the local recovery state if this node is the leader, otherwise the leader's latest report. */
@@ -146,7 +150,7 @@ final class StatusCollector {
                 .map(NodeId::name)
                 .filter(name -> !leader.equals(Optional.of(name)))
                 .toList();
-        if (standbys.isEmpty() && mode() == SynchronousStandbys.Mode.OFF) {
+        if (standbys.isEmpty() && mode(leader) == SynchronousStandbys.Mode.OFF) {
             return Optional.empty();
         }
         return Optional.of(new SynchronousStatus(
@@ -157,8 +161,12 @@ final class StatusCollector {
                 Optional.of(view.protection().unprotected().toMillis())));
     }
 
-    private SynchronousStandbys.Mode mode() {
-        return members.config().synchronous();
+    /** Returns the leader's mode, which differs from this node's after a reload on the leader alone. */
+    private SynchronousStandbys.Mode mode(Optional<String> leader) {
+        return leader.filter(name -> !isSelf(name))
+                .map(health.settings()::get)
+                .flatMap(SharedSettings::synchronousIn)
+                .orElse(members.config().synchronous());
     }
 
     /**
@@ -182,7 +190,7 @@ final class StatusCollector {
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(mode() == SynchronousStandbys.Mode.STRICT ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS);
+            all.add(mode(leader(nodes)) == SynchronousStandbys.Mode.STRICT ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS);
         }
         health.current().forEach((node, report) -> {
             if (!report.termination().isEmpty()) {

@@ -340,7 +340,7 @@ public final class ActiveMaster implements AutoCloseable {
                         master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
                         health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
                         health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
-                        connections.problem().stream().map(ProblemId.LEADER_ISOLATED::problem),
+                        connections.problems(),
                         sync.problems().stream())
                 .flatMap(problems -> problems)
                 .toList();

@@ -9,21 +9,26 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Monitors the leader's connectivity to its clients: broadcasts their connections, which the next leader must reset,
- * and reports if clients cannot reach this node. {@link #runUntil} needs a dedicated thread;
- * {@link #problem} may be called by any thread.
+ * and reports if clients cannot reach this node, or no chunkserver does. {@link #runUntil} needs a dedicated thread;
+ * {@link #problems} may be called by any thread.
  */
 final class ConnectionMonitor {
     private static final Logger LOG = System.getLogger(ConnectionMonitor.class.getName());
@@ -39,6 +44,7 @@ final class ConnectionMonitor {
     private static final long RECONNECTION_MILLIS = MooseConstants.RECONNECT_INTERVAL.toMillis() + 500;
 
     private static final Duration MIN_REPORTED_ISOLATION = Duration.ofSeconds(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
     private final Cluster cluster;
     private final VirtualIp virtualIp;
@@ -47,6 +53,7 @@ final class ConnectionMonitor {
     private final HealthCheck health;
     private final RetryUntilDone retries;
     private final LongSupplier currentEpoch;
+    private final ChunkserverWatch chunkservers = new ChunkserverWatch(this::listChunkservers, BootClock.nanos());
     private long broadcasts;
     private List<ClientConnection> resetsSuppressedTo = List.of();
     private Optional<Long> isolatedSince = Optional.empty();
@@ -69,9 +76,17 @@ final class ConnectionMonitor {
         this.currentEpoch = currentEpoch;
     }
 
-    /** Returns a message for the operator if clients cannot reach this node and no other node can take over. */
-    Optional<String> problem() {
-        return switchoverProblem;
+    /** Returns the outages that no takeover repairs. */
+    Stream<Problem> problems() {
+        return Stream.concat(
+                switchoverProblem.stream().map(ProblemId.LEADER_ISOLATED::problem),
+                chunkservers.problem().stream().map(ProblemId.NO_CHUNKSERVERS::problem));
+    }
+
+    private ChunkserverList listChunkservers() throws IOException {
+        try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
+            return probe.chunkservers();
+        }
     }
 
     /** Runs until the latch is released. */
@@ -93,11 +108,17 @@ final class ConnectionMonitor {
                 if (BootClock.nanos() >= linkCheckDue) {
                     linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
                     retries.run("could not check whether clients can reach this node", this::reportIsolation);
+                    retries.run("could not check whether chunkservers are connected", this::checkChunkservers);
                 }
             } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void checkChunkservers() throws IOException {
+        int port = virtualIp.ports().chunkservers();
+        chunkservers.check(virtualIp.established().stream().anyMatch(each -> each.port() == port), BootClock.nanos());
     }
 
     /**

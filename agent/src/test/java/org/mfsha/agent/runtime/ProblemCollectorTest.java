@@ -33,6 +33,7 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
@@ -141,21 +142,7 @@ final class ProblemCollectorTest {
     @Test
     void listsEachDegradationOfANode() {
         var slow = new Degradation("w", ProblemId.SLOW_DISK, "its disk is slow");
-        var witness = new NodeStatus(
-                "w",
-                "witness",
-                Role.WITNESS,
-                true,
-                false,
-                Optional.empty(),
-                1,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                List.of(slow),
-                Optional.empty());
+        var witness = StatusExamples.node("w", NodeKind.WITNESS, Role.WITNESS, false, true, List.of(slow));
 
         assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
                 .containsExactly(ProblemId.SLOW_DISK.problem("w is degraded: its disk is slow"));
@@ -164,21 +151,8 @@ final class ProblemCollectorTest {
     @ParameterizedTest
     @CsvSource({"LEADER, VIRTUAL_IP_UNREACHABLE", "STANDBY, LEADER_REPLACED"})
     void unreachableVirtualIpIsAnOutageOnlyOnTheLeader(Role role, ProblemId expected) {
-        var node = new NodeStatus(
-                "a",
-                "candidate",
-                role,
-                true,
-                true,
-                Optional.empty(),
-                1,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                List.of(new Degradation("a", ProblemId.VIRTUAL_IP_UNREACHABLE, "")),
-                Optional.empty());
+        var unreachable = new Degradation("a", ProblemId.VIRTUAL_IP_UNREACHABLE, "");
+        var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
         assertThat(problems.list(List.of(node), List.of(), Optional.empty()))
                 .map(Problem::id)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,7 +134,13 @@ final class ReadinessTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"MASTER_HUNG, false", "MASTER_BUSY, false", "CLIENTS_BLOCKED, false", "DISK_FAILED, true"})
+    @CsvSource({
+        "MASTER_HUNG, false",
+        "MASTER_BUSY, false",
+        "CLIENTS_BLOCKED, false",
+        "DISK_FAILED, true",
+        "NO_CHUNKSERVERS, true"
+    })
     void statusBlamesTheNetworkOnlyIfNothingElseExplainsTheSilence(ProblemId other, boolean blamed) {
         StatusCollector collector = collector();
         var found =
@@ -150,6 +157,19 @@ final class ReadinessTest {
                     assertThat(ids).contains(other);
                     assertThat(ids.contains(ProblemId.VIRTUAL_IP_UNREACHABLE)).isEqualTo(blamed);
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"strict, CLIENTS_BLOCKED", "on, NOT_SYNCHRONOUS"})
+    void statusJudgesTheMissingStandbyByTheModeOfTheLeader(String mode, ProblemId expected) {
+        StatusCollector collector = collector();
+
+        Await.asserted("the status", () -> {
+            receiveHeartbeat(Role.LEADER, 0);
+            node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(), ""));
+            node.cluster.health().acceptSettings("m1", Map.of("SYNCHRONOUS", mode));
+            assertThat(collector.collect().problems()).map(Problem::id).contains(expected);
+        });
     }
 
     @Test

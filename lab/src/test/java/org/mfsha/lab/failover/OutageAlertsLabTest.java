@@ -71,6 +71,22 @@ final class OutageAlertsLabTest extends SharedClusterTests {
         assertPages(() -> dropOnCandidates("input", "iifname != lo tcp dport 9421"), () -> {});
     }
 
+    @Test
+    void pagesIfTheClientPortIsBlockedOnALeaderWithoutStandby() throws Exception {
+        assertPages(
+                () -> {
+                    cluster.lab().powerOff(standby);
+                    cluster.awaitProblem("w1", "no-hot-standby");
+                    drop(leader, "input", "iifname != lo tcp dport 9421");
+                },
+                () -> {});
+    }
+
+    @Test
+    void pagesIfAllChunkserversAreDown() throws Exception {
+        assertPages(() -> cluster.lab().powerOff("cs1"), () -> cluster.lab().start("cs1"));
+    }
+
     /** The test of a standby cannot find this rule, so the leader first switches over. */
     @Test
     void pagesIfTheVirtualIpWorksOnNoCandidate() throws Exception {
@@ -127,11 +143,14 @@ final class OutageAlertsLabTest extends SharedClusterTests {
     }
 
     private void dropOnCandidates(String hook, String match) throws Exception {
+        drop(standby, hook, match);
+        drop(leader, hook, match);
+    }
+
+    private void drop(String node, String hook, String match) throws Exception {
         String table =
                 "table ip fault { chain test { type filter hook " + hook + " priority 0; " + match + " drop; }; }";
-        for (String node : List.of(standby, leader)) {
-            assertThat(cluster.on(node, "nft", table)).isEqualTo(new Commands.Result(0, ""));
-        }
+        assertThat(cluster.on(node, "nft", table)).isEqualTo(new Commands.Result(0, ""));
     }
 
     /** @param repair repairs what {@link Cluster#restoreSteadyState} does not */
@@ -141,7 +160,7 @@ final class OutageAlertsLabTest extends SharedClusterTests {
 
         long start = System.nanoTime();
         fault.run();
-        var request = new FutureTask<>(() -> Files.createTempDirectory(mount, "probe"));
+        var request = new FutureTask<>(() -> Files.writeString(Files.createTempFile(mount, "probe", ""), "data"));
         try {
             // A leader without a quorum serves until its lease expires, so the request must not start earlier.
             prometheus.await(CRITICAL, true, PAGING_TIMEOUT);
@@ -156,7 +175,7 @@ final class OutageAlertsLabTest extends SharedClusterTests {
         }
 
         cluster.restoreSteadyState();
-        assertThat(request.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isDirectory();
+        assertThat(request.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).hasContent("data");
         prometheus.await(FIRING, false, PAGING_TIMEOUT);
     }
 }

@@ -46,7 +46,10 @@ final class ClusterMetrics {
                             .map(cause -> Sample.of(oneIf(snapshot.self().degradations().stream()
                                             .anyMatch(degradation -> degradation.cause() == cause)))
                                     .withLabel("cause", cause.label())
-                                    .withLabel("severity", RecordJson.label(cause.severity())))
+                                    .withLabel(
+                                            "severity",
+                                            RecordJson.label(cause.onNode(snapshot.isLeader())
+                                                    .severity())))
                             .toList()),
             gauges(
                     "mfsha_replication_lag_entries",

@@ -7,6 +7,7 @@ import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
@@ -127,6 +128,8 @@ final class Health {
                         snapshot.status().problems().stream()
                                 .filter(problem ->
                                         snapshot.isLeader() && problem.id().impact() == Impact.OUTAGE)
+                                // An orchestrator may start the chunkservers only once the leader is ready.
+                                .filter(problem -> problem.id() != ProblemId.NO_CHUNKSERVERS)
                                 .map(Problem::message))
                 .findFirst();
         if (stall.isPresent()) {

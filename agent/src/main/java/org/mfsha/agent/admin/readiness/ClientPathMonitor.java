@@ -5,10 +5,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.BindException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedChannelException;
@@ -16,36 +14,27 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.PathFindings.Subject;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
-import org.mfsha.linux.net.TransparentProxy;
-import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Tests the clients' paths with real traffic. Every candidate rehearses the recovery proxy's path, the leader tests the
- * standbys' ports, and the standbys test the leader's ports at every virtual IP. A leader that no standby or client
- * reaches switches over to one that it can reach itself. {@link #check} needs a dedicated thread; the other methods may
- * be called by any thread.
+ * Tests the clients' paths with real traffic. Every candidate rehearses the recovery proxy's path, and the leader tests
+ * the standbys' ports. A leader that no standby ({@link LeaderProbe}) or client reaches switches over to one that it
+ * can reach itself. {@link #check} needs a dedicated thread; the other methods may be called by any thread.
  */
 public final class ClientPathMonitor {
     private static final Logger LOG = System.getLogger(ClientPathMonitor.class.getName());
@@ -55,15 +44,11 @@ public final class ClientPathMonitor {
     /** After a takeover, the hosts have more urgent work. */
     private static final Duration FIRST_PROBE_DELAY = Duration.ofSeconds(2);
 
-    private static final Duration QUERY_INTERVAL = Duration.ofSeconds(2);
-    private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
-
     private final Cluster cluster;
     private final VirtualIp virtualIp;
     private final String self;
     private final PathFindings findings;
     private Optional<NodeId> leader = Optional.empty();
-    private LeaderReachability reachability = new LeaderReachability(false);
 
     public ClientPathMonitor(Cluster cluster, VirtualIp virtualIp) {
         this.cluster = cluster;
@@ -77,12 +62,16 @@ public final class ClientPathMonitor {
         return findings.degradations();
     }
 
+    /** Returns whether this node has been replaced as the leader because it was unreachable. */
+    boolean wasUnreachable() {
+        return findings.isReplaced();
+    }
+
     /** Runs the tests that are due. Should be called about twice a second. */
     public void check() throws IOException {
         Coordinator.View view = cluster.view().get();
         if (!view.leader().equals(leader)) {
             leader = view.leader();
-            reachability = new LeaderReachability(findings.isReplaced());
             findings.onLeaderChanged();
         }
         rehearse();
@@ -90,10 +79,6 @@ public final class ClientPathMonitor {
                 CoreClient.isServing(view) || isDegraded(self, ProblemId.CLIENT_PATH), BootClock.nanos());
         if (CoreClient.isServing(view)) {
             checkAsLeader();
-        } else if (view.leading().isEmpty()
-                && leader.isPresent()
-                && config().cluster().self().kind().votes()) {
-            probeLeader(leader.get());
         }
     }
 
@@ -126,68 +111,6 @@ public final class ClientPathMonitor {
         }
     }
 
-    private void probeLeader(NodeId node) {
-        var subject = new Subject(node.name(), ProblemId.VIRTUAL_IP_UNREACHABLE);
-        Optional<PeerStatus> status =
-                cluster.peers().of(node).map(LastSeen::status).filter(last -> last.role() == Role.LEADER);
-        if (status.isEmpty()) {
-            findings.set(subject, Optional.empty());
-        }
-        if (status.isEmpty() || !isDue(subject, Duration.ZERO)) {
-            return;
-        }
-        Optional<String> failure = Optional.empty();
-        boolean allReplied = true;
-        for (InetSocketAddress endpoint : endpoints(status.get().masterPorts())) {
-            boolean success = query(endpoint);
-            allReplied &= success;
-            if (reachability.record(endpoint, success || isOnLink(endpoint), success, BootClock.nanos())) {
-                failure = Optional.of(self + " gets no reply from " + endpoint.getHostString() + ":"
-                        + endpoint.getPort() + ", so clients may hang. Open the port in the firewalls of both nodes");
-            }
-        }
-        findings.set(subject, failure);
-        findings.postpone(subject, allReplied ? QUERY_INTERVAL : Duration.ZERO, BootClock.nanos());
-    }
-
-    private List<InetSocketAddress> endpoints(MasterPorts ports) {
-        List<VirtualIpConfig> all = config().virtualIps();
-        return Stream.concat(
-                        Stream.of(new InetSocketAddress(all.getFirst().address(), ports.chunkservers())),
-                        all.stream().map(each -> new InetSocketAddress(each.address(), ports.clients())))
-                .toList();
-    }
-
-    private static boolean isOnLink(InetSocketAddress endpoint) {
-        return Host.local().addresses().stream()
-                .anyMatch(own -> own.subnetContains((Inet4Address) endpoint.getAddress()));
-    }
-
-    /**
-     * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
-     */
-    private boolean query(InetSocketAddress endpoint) {
-        try (var socket = new Socket()) {
-            socket.setSoLinger(true, 0); // The next query needs the same port.
-            socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
-            socket.connect(endpoint, (int) QUERY_TIMEOUT.toMillis());
-            if (endpoint.getPort() == virtualIp.ports().clients()) {
-                MasterProbe.over(socket, QUERY_TIMEOUT).version();
-            }
-            return true;
-        } catch (BindException e) {
-            LOG.log(
-                    Level.DEBUG,
-                    "could not bind the port for queries, so the leader is not tested: {0}",
-                    e.getMessage());
-            return true;
-        } catch (IOException e) {
-            LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
-            return false;
-        }
-    }
-
     private void checkAsLeader() throws IOException {
         Map<String, HealthReport> reports = cluster.health().current();
         List<Node> standbys = config().cluster().candidates().stream()
@@ -215,7 +138,7 @@ public final class ClientPathMonitor {
      * fault.
      */
     private boolean isConfirmedLocally() throws IOException {
-        try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
+        try (MasterProbe probe = virtualIp.probeMaster(LeaderProbe.QUERY_TIMEOUT)) {
             try {
                 probe.version();
             } catch (SocketTimeoutException _) {
@@ -225,7 +148,7 @@ public final class ClientPathMonitor {
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "mfsmaster is also unreachable from its own host: {0}", e.getMessage());
         }
-        for (InetSocketAddress endpoint : endpoints(virtualIp.ports())) {
+        for (InetSocketAddress endpoint : LeaderProbe.endpoints(config(), virtualIp.ports())) {
             if (!virtualIp.servesOtherHosts(endpoint)) {
                 return true;
             }

@@ -34,9 +34,9 @@ final class LeaderReachability {
     /**
      * Records the result of a query, and returns whether the endpoint now counts as unreachable.
      *
-     * @param onLink whether this node is in the endpoint's network; otherwise it may never be able to reach it
+     * @param expected whether this node should be able to reach the endpoint even if it has not yet done so
      */
-    boolean record(InetSocketAddress endpoint, boolean onLink, boolean success, long now) {
+    boolean record(InetSocketAddress endpoint, boolean expected, boolean success, long now) {
         if (success) {
             reached.add(endpoint);
             failing.remove(endpoint);
@@ -45,7 +45,7 @@ final class LeaderReachability {
         Failing state = failing.merge(endpoint, new Failing(now, 1), (old, _) -> new Failing(old.since, old.count + 1));
         boolean addressHasMoved =
                 reached.stream().anyMatch(other -> other.getAddress().equals(endpoint.getAddress()));
-        return (onLink || reached.contains(endpoint))
+        return (expected || reached.contains(endpoint))
                 && state.count >= MIN_FAILURES
                 && now - state.since >= (addressHasMoved ? TIMEOUT : firstTimeout);
     }

@@ -12,7 +12,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
  * Decides when the tests of {@link ClientPathMonitor} are due, and what their results mean. Uses no clock; times are
- * nanoseconds. Not thread-safe, except for {@link #degradations}.
+ * nanoseconds. Not thread-safe, except for {@link #degradations} and {@link #isReplaced}.
  */
 final class PathFindings {
     /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */

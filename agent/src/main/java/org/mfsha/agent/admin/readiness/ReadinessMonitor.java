@@ -44,6 +44,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final SettingsSync settings;
     private final Path versionFile;
     private final Supplier<Duration> voteWriteTime;
+    private final LeaderProbe leaderProbe;
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
     private volatile List<Problem> sharedProblems = List.of();
@@ -59,6 +60,8 @@ public final class ReadinessMonitor implements AutoCloseable {
         this.cluster = cluster;
         this.settings = settings;
         this.voteWriteTime = voteWriteTime;
+        this.leaderProbe = new LeaderProbe(
+                cluster, () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
         this.versionFile = config().local().dataPath().resolve("moosefs-config-version");
         this.persistedVersion = SettingsSync.readVersion(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
@@ -80,6 +83,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts the checks, each in its own thread because each can block. {@code sync} is empty on a witness. */
     public void start(Optional<ConfigSync> sync) {
         repeat("config-version", this::persistKnownVersion);
+        repeat("leader-probe", leaderProbe::check);
         if (sync.isEmpty()) {
             repeat("config-fetch", settings::catchUp);
         }
@@ -155,6 +159,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Degradation> found =
                 new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
+        leaderProbe.finding().ifPresent(found::add);
         Duration electionTimeout =
                 Duration.ofMillis(Math.max(config().value(Key.LEASE_MILLIS), config().value(Key.DETECTION_MILLIS)));
         if (!config().cluster().isExternal()) {

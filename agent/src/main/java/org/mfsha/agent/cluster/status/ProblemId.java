@@ -61,6 +61,7 @@ public enum ProblemId {
     MASTER_HUNG(OUTAGE, SHARED),
     ADDRESS_MISSING(OUTAGE, SHARED),
     LEADER_ISOLATED(OUTAGE, SHARED),
+    NO_CHUNKSERVERS(OUTAGE, SHARED),
     LEADER_DISK_FULL(DATA_AT_RISK, SHARED),
     LEADER_LOG_INCOMPLETE(MINOR, SHARED),
     LEADER_TASK_FAILED(MINOR, SHARED),
@@ -176,6 +177,14 @@ public enum ProblemId {
     /** Returns where the problem is listed. */
     public Scope scope() {
         return scope;
+    }
+
+    /**
+     * Returns the problem that this cause of a degradation is on a node. A replaced leader keeps its cause, which
+     * agents of 0.1.0 rely on, although it no longer affects clients.
+     */
+    public ProblemId onNode(boolean isLeader) {
+        return this == VIRTUAL_IP_UNREACHABLE && !isLeader ? LEADER_REPLACED : this;
     }
 
     /** Returns the external form of this ID, for example {@code node-unreachable}. */

@@ -43,6 +43,7 @@ public record Status(
             ProblemId.STANDBY_SWAPPED,
             ProblemId.LEADER_REPLACED,
             ProblemId.MASTER_HUNG,
+            ProblemId.NO_CHUNKSERVERS,
             ProblemId.DELETIONS_UNVERIFIED,
             ProblemId.OUTDATED_FILES,
             ProblemId.AGENT_CONFIG_ERROR,

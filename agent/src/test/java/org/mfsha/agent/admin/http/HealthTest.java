@@ -89,7 +89,7 @@ final class HealthTest {
         for (ProblemId id : ProblemId.values()) {
             assertThat(Health.ready(Snapshots.withProblem(id), NO_LAG_LIMIT).passed())
                     .as(id.label())
-                    .isEqualTo(id.impact() != Impact.OUTAGE);
+                    .isEqualTo(id.impact() != Impact.OUTAGE || id == ProblemId.NO_CHUNKSERVERS);
         }
     }
 

@@ -14,6 +14,12 @@ public final class StatusExamples {
 
     /** Returns a node in epoch 2 that reports no optional values. */
     public static NodeStatus node(String name, NodeKind kind, Role role, boolean hot, boolean reachable) {
+        return node(name, kind, role, hot, reachable, List.of());
+    }
+
+    /** Returns such a node with degradations. */
+    public static NodeStatus node(
+            String name, NodeKind kind, Role role, boolean hot, boolean reachable, List<Degradation> degradations) {
         Optional<Long> none = Optional.empty();
         return new NodeStatus(
                 name,
@@ -28,7 +34,7 @@ public final class StatusExamples {
                 Optional.empty(),
                 none,
                 none,
-                List.of(),
+                degradations,
                 Optional.empty());
     }
 

@@ -1,0 +1,159 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.BindException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Tests the leader's ports at every virtual IP from another voter, as a client would. A witness reports its result only
+ * while there is no standby to do so, because its path to the leader may differ from that of the clients.
+ * {@link #check} needs a dedicated thread; {@link #finding} may be called by any thread.
+ */
+final class LeaderProbe {
+    static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
+
+    private static final Logger LOG = System.getLogger(LeaderProbe.class.getName());
+    private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+
+    private final Cluster cluster;
+    private final BooleanSupplier wasUnreachable;
+    private final Set<InetSocketAddress> everReached = new HashSet<>();
+    private Optional<NodeId> leader = Optional.empty();
+    private LeaderReachability reachability = new LeaderReachability(false);
+    private long dueNanos = BootClock.nanos();
+    private volatile Optional<Degradation> finding = Optional.empty();
+
+    /** @param wasUnreachable whether this node has been replaced as the leader because it was unreachable */
+    LeaderProbe(Cluster cluster, BooleanSupplier wasUnreachable) {
+        this.cluster = cluster;
+        this.wasUnreachable = wasUnreachable;
+    }
+
+    /** Returns the degradation of the leader if one of its ports does not reply. */
+    Optional<Degradation> finding() {
+        return finding;
+    }
+
+    /** Queries the leader if that is due. Should be called about twice a second. */
+    void check() {
+        Coordinator.View view = cluster.view().get();
+        if (!view.leader().equals(leader)) {
+            leader = view.leader();
+            reachability = new LeaderReachability(wasUnreachable.getAsBoolean());
+            dueNanos = BootClock.nanos();
+            finding = Optional.empty();
+        }
+        Config config = cluster.members().config();
+        Optional<PeerStatus> status = leader.filter(_ -> view.leading().isEmpty()
+                        && config.cluster().self().kind().votes())
+                .flatMap(cluster.peers()::of)
+                .map(LastSeen::status)
+                .filter(last -> last.role() == Role.LEADER);
+        if (status.isEmpty()) {
+            finding = Optional.empty();
+        } else if (BootClock.nanos() - dueNanos >= 0) {
+            finding = probe(config, leader.orElseThrow().name(), status.get().masterPorts());
+        }
+    }
+
+    private Optional<Degradation> probe(Config config, String node, MasterPorts ports) {
+        Node self = config.cluster().self();
+        boolean isWitness = self.kind() == NodeKind.WITNESS;
+        Optional<InetSocketAddress> unreachable = Optional.empty();
+        boolean awaitsReply = false;
+        for (InetSocketAddress endpoint : endpoints(config, ports)) {
+            boolean success = query(endpoint, endpoint.getPort() == ports.clients());
+            // The candidates' firewalls need not admit a witness, even from their own network.
+            boolean expected = success || (isWitness ? everReached.contains(endpoint) : isOnLink(endpoint));
+            if (success) {
+                everReached.add(endpoint);
+            }
+            awaitsReply |= !success && (expected || everReached.contains(endpoint));
+            if (reachability.record(endpoint, expected, success, BootClock.nanos())) {
+                unreachable = Optional.of(endpoint);
+            }
+        }
+        dueNanos = BootClock.nanos() + (awaitsReply ? 0 : INTERVAL_NANOS);
+        return unreachable
+                .filter(_ -> !isWitness || !hasStandby(config, node))
+                .map(endpoint -> new Degradation(
+                        node,
+                        ProblemId.VIRTUAL_IP_UNREACHABLE,
+                        self.name() + " gets no reply from " + endpoint.getHostString() + ":" + endpoint.getPort()
+                                + ", so clients may hang. Open the port in the firewalls of both nodes"));
+    }
+
+    private boolean hasStandby(Config config, String leaderName) {
+        Set<String> reporting = cluster.health().current().keySet();
+        return config.cluster().candidates().stream()
+                .map(Node::name)
+                .anyMatch(name -> !name.equals(leaderName) && reporting.contains(name));
+    }
+
+    /** Returns the chunkserver port at the first virtual IP, and the client port at each. */
+    static List<InetSocketAddress> endpoints(Config config, MasterPorts ports) {
+        List<VirtualIpConfig> all = config.virtualIps();
+        return Stream.concat(
+                        all.stream().limit(1).map(each -> new InetSocketAddress(each.address(), ports.chunkservers())),
+                        all.stream().map(each -> new InetSocketAddress(each.address(), ports.clients())))
+                .toList();
+    }
+
+    private static boolean isOnLink(InetSocketAddress endpoint) {
+        return Host.local().addresses().stream()
+                .anyMatch(own -> own.subnetContains((Inet4Address) endpoint.getAddress()));
+    }
+
+    /**
+     * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
+     */
+    private static boolean query(InetSocketAddress endpoint, boolean isClientPort) {
+        try (var socket = new Socket()) {
+            socket.setSoLinger(true, 0); // The next query needs the same port.
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
+            socket.connect(endpoint, (int) QUERY_TIMEOUT.toMillis());
+            if (isClientPort) {
+                MasterProbe.over(socket, QUERY_TIMEOUT).version();
+            }
+            return true;
+        } catch (BindException e) {
+            LOG.log(
+                    Level.DEBUG,
+                    "could not bind the port for queries, so the leader is not tested: {0}",
+                    e.getMessage());
+            return true;
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
+            return false;
+        }
+    }
+}
