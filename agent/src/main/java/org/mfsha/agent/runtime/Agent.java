@@ -335,7 +335,7 @@ public final class Agent implements AutoCloseable {
                                         cluster.members().cluster(),
                                         cluster.view().get().voterState())
                                 .stream(),
-                        readiness.settings().problems().stream(),
+                        readiness.problems(),
                         failures.problem().stream(),
                         upgradeDetector.problem().stream(),
                         cluster.members().problems().stream(),

@@ -128,7 +128,8 @@ final class StatusCollector {
 
     /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */
     private static boolean explainsSilence(Problem problem) {
-        return problem.id().impact() == Impact.OUTAGE && !NETWORK_SYMPTOMS.contains(problem.id());
+        return problem.id() == ProblemId.LEADER_PROBE_BLOCKED
+                || (problem.id().impact() == Impact.OUTAGE && !NETWORK_SYMPTOMS.contains(problem.id()));
     }
 
     /** Returns the local recovery state if this node is the leader, otherwise the leader's latest report. */
@@ -201,8 +202,22 @@ final class StatusCollector {
                     .forEach(found -> all.add(found.cause().problem(found.message())));
         });
         all.addAll(localProblems.get());
+        if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
+            pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));
+        }
         all.sort(Comparator.comparing(problem -> problem.id().impact()));
         return all;
+    }
+
+    /** Returns the failed tests of a paused leader that is unreachable, and therefore has no degradations. */
+    private List<Problem> silenceOf(String leader, List<NodeStatus> nodes) {
+        if (nodes.stream().anyMatch(node -> node.name().equals(leader) && node.reachable())) {
+            return List.of();
+        }
+        return health.degradationsOf(leader).stream()
+                .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
+                .map(found -> found.cause().problem(found.message() + ", or run `mfsha resume`"))
+                .toList();
     }
 
     private boolean isSelf(String node) {

@@ -139,7 +139,8 @@ final class ReadinessTest {
         "MASTER_BUSY, false",
         "CLIENTS_BLOCKED, false",
         "DISK_FAILED, true",
-        "NO_CHUNKSERVERS, true"
+        "NO_CHUNKSERVERS, true",
+        "LEADER_PROBE_BLOCKED, false"
     })
     void statusBlamesTheNetworkOnlyIfNothingElseExplainsTheSilence(ProblemId other, boolean blamed) {
         StatusCollector collector = collector();

@@ -142,6 +142,36 @@ final class OutageAlertsLabTest extends SharedClusterTests {
                 () -> assertThat(cluster.mfsha(leader, "resume")).returns(0, Commands.Result::exit));
     }
 
+    /** Prometheus still reaches the leader, as it would over a management network. */
+    @Test
+    void pagesIfTheLeaderIsCutOffDuringAPause() throws Exception {
+        assertPages(
+                () -> {
+                    assertThat(cluster.mfsha(leader, "pause")).returns(0, Commands.Result::exit);
+                    drop(leader, "output", "oifname != lo th sport != 9431");
+                },
+                () -> {
+                    assertThat(cluster.on(leader, "nft", "delete table ip fault"))
+                            .returns(0, Commands.Result::exit);
+                    Await.until(
+                            "the end of the pause",
+                            PAGING_TIMEOUT,
+                            () -> cluster.mfsha(leader, "resume").exit() == 0);
+                });
+    }
+
+    @Test
+    void doesNotPageIfOnlyTheStandbyCannotReachTheVirtualIp() throws Exception {
+        drop(standby, "output", "ip daddr " + Cluster.VIRTUAL_IP + " tcp dport 9421");
+
+        prometheus.await(
+                "count(mfsha_problems{id='leader-probe-blocked'} > 0) == 3"
+                        + " unless on () mfsha_problems{severity='critical'} > 0",
+                true,
+                PAGING_TIMEOUT);
+        assertThat(cluster.leader().node()).isEqualTo(leader);
+    }
+
     private void dropOnCandidates(String hook, String match) throws Exception {
         drop(standby, hook, match);
         drop(leader, hook, match);

@@ -18,15 +18,18 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -35,7 +38,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 /**
  * Tests the leader's ports at every virtual IP from another voter, as a client would. A witness reports its result only
  * while there is no standby to do so, because its path to the leader may differ from that of the clients.
- * {@link #check} needs a dedicated thread; {@link #finding} may be called by any thread.
+ * {@link #check} needs a dedicated thread; the other methods may be called by any thread.
  */
 final class LeaderProbe {
     static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
@@ -47,9 +50,12 @@ final class LeaderProbe {
     private final BooleanSupplier wasUnreachable;
     private final Set<InetSocketAddress> everReached = new HashSet<>();
     private Optional<NodeId> leader = Optional.empty();
-    private LeaderReachability reachability = new LeaderReachability(false);
+    private LeaderReachability reachability = new LeaderReachability(false, false);
     private long dueNanos = BootClock.nanos();
     private volatile Optional<Degradation> finding = Optional.empty();
+
+    /** The leader, if all of its ports have replied to the latest queries. */
+    private volatile Optional<String> reached = Optional.empty();
 
     /** @param wasUnreachable whether this node has been replaced as the leader because it was unreachable */
     LeaderProbe(Cluster cluster, BooleanSupplier wasUnreachable) {
@@ -62,47 +68,78 @@ final class LeaderProbe {
         return finding;
     }
 
+    /** Returns a warning if another node reports the leader as unreachable although this node reaches it. */
+    Optional<Problem> problem() {
+        return reached.flatMap(node -> cluster.health().degradationsOf(node).stream()
+                .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
+                .findFirst()
+                .map(_ -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on " + node
+                        + ", but a standby does not: open the client and chunkserver ports between the candidates")));
+    }
+
     /** Queries the leader if that is due. Should be called about twice a second. */
     void check() {
         Coordinator.View view = cluster.view().get();
-        if (!view.leader().equals(leader)) {
-            leader = view.leader();
-            reachability = new LeaderReachability(wasUnreachable.getAsBoolean());
-            dueNanos = BootClock.nanos();
-            finding = Optional.empty();
-        }
         Config config = cluster.members().config();
+        // During a pause, only this test shows whether a leader that sends no messages still serves.
+        Optional<NodeId> current = view.leader().or(() -> view.pause().map(PauseView::leader));
+        if (!current.equals(leader)) {
+            leader = current;
+            reachability = new LeaderReachability(wasUnreachable.getAsBoolean(), isMovedExternally(config));
+            dueNanos = BootClock.nanos();
+            forgetResult();
+        }
         Optional<PeerStatus> status = leader.filter(_ -> view.leading().isEmpty()
                         && config.cluster().self().kind().votes())
                 .flatMap(cluster.peers()::of)
                 .map(LastSeen::status)
                 .filter(last -> last.role() == Role.LEADER);
-        if (status.isEmpty()) {
-            finding = Optional.empty();
-        } else if (BootClock.nanos() - dueNanos >= 0) {
-            finding = probe(config, leader.orElseThrow().name(), status.get().masterPorts());
+        try {
+            if (status.isEmpty()) {
+                forgetResult();
+            } else if (BootClock.nanos() - dueNanos >= 0) {
+                probe(config, leader.orElseThrow().name(), status.get().masterPorts());
+            }
+        } catch (BindException e) {
+            LOG.log(Level.DEBUG, "could not bind the port for queries: {0}", e.getMessage());
+            forgetResult();
         }
     }
 
-    private Optional<Degradation> probe(Config config, String node, MasterPorts ports) {
+    private void forgetResult() {
+        finding = Optional.empty();
+        reached = Optional.empty();
+    }
+
+    private static boolean isMovedExternally(Config config) {
+        String[] hooks = config.value(Key.HOOKS_PATH).resolve("leader").toFile().list();
+        return (hooks != null && hooks.length > 0)
+                || config.virtualIps().stream().anyMatch(VirtualIpConfig::isRouted);
+    }
+
+    private void probe(Config config, String node, MasterPorts ports) throws BindException {
         Node self = config.cluster().self();
         boolean isWitness = self.kind() == NodeKind.WITNESS;
+        List<InetSocketAddress> endpoints = endpoints(config, ports);
         Optional<InetSocketAddress> unreachable = Optional.empty();
+        boolean allReplied = !endpoints.isEmpty();
         boolean awaitsReply = false;
-        for (InetSocketAddress endpoint : endpoints(config, ports)) {
+        for (InetSocketAddress endpoint : endpoints) {
             boolean success = query(endpoint, endpoint.getPort() == ports.clients());
-            // The candidates' firewalls need not admit a witness, even from their own network.
-            boolean expected = success || (isWitness ? everReached.contains(endpoint) : isOnLink(endpoint));
             if (success) {
                 everReached.add(endpoint);
             }
+            // The candidates' firewalls need not admit a witness, even from their own network.
+            boolean expected = success || (isWitness ? everReached.contains(endpoint) : isOnLink(endpoint));
+            allReplied &= success;
             awaitsReply |= !success && (expected || everReached.contains(endpoint));
             if (reachability.record(endpoint, expected, success, BootClock.nanos())) {
                 unreachable = Optional.of(endpoint);
             }
         }
         dueNanos = BootClock.nanos() + (awaitsReply ? 0 : INTERVAL_NANOS);
-        return unreachable
+        reached = allReplied ? Optional.of(node) : Optional.empty();
+        finding = unreachable
                 .filter(_ -> !isWitness || !hasStandby(config, node))
                 .map(endpoint -> new Degradation(
                         node,
@@ -135,7 +172,7 @@ final class LeaderProbe {
     /**
      * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
      */
-    private static boolean query(InetSocketAddress endpoint, boolean isClientPort) {
+    private static boolean query(InetSocketAddress endpoint, boolean isClientPort) throws BindException {
         try (var socket = new Socket()) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
             socket.setReuseAddress(true);
@@ -146,11 +183,7 @@ final class LeaderProbe {
             }
             return true;
         } catch (BindException e) {
-            LOG.log(
-                    Level.DEBUG,
-                    "could not bind the port for queries, so the leader is not tested: {0}",
-                    e.getMessage());
-            return true;
+            throw e; // This is no result about the leader.
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
             return false;

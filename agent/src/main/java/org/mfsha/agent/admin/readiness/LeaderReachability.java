@@ -15,8 +15,11 @@ final class LeaderReachability {
     /** Longer than a switchover blocks the clients. */
     static final long TIMEOUT = Duration.ofSeconds(3).toNanos();
 
-    /** In a cloud, a hook has to move the address before it is reachable for the first time. */
-    static final long FIRST_TIMEOUT = Duration.ofSeconds(45).toNanos();
+    /** Until an address has been reachable for the first time. Covers lost ARP announcements and a busy new leader. */
+    static final long FIRST_TIMEOUT = Duration.ofSeconds(10).toNanos();
+
+    /** Replaces {@link #FIRST_TIMEOUT} if a cloud's API or a routing protocol has to move the address. */
+    static final long MOVE_TIMEOUT = Duration.ofSeconds(45).toNanos();
 
     private static final int MIN_FAILURES = 3;
 
@@ -26,9 +29,12 @@ final class LeaderReachability {
     private final Map<InetSocketAddress, Failing> failing = new HashMap<>();
     private final long firstTimeout;
 
-    /** @param duringOutage whether the previous leader was unreachable too, so that clients are already waiting */
-    LeaderReachability(boolean duringOutage) {
-        this.firstTimeout = duringOutage ? TIMEOUT : FIRST_TIMEOUT;
+    /**
+     * @param duringOutage whether the previous leader was unreachable too, so that clients are already waiting
+     * @param movedExternally whether the address may need more than ARP to follow the leader
+     */
+    LeaderReachability(boolean duringOutage, boolean movedExternally) {
+        this.firstTimeout = duringOutage ? TIMEOUT : movedExternally ? MOVE_TIMEOUT : FIRST_TIMEOUT;
     }
 
     /**

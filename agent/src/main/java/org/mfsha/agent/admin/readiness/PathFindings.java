@@ -30,7 +30,9 @@ final class PathFindings {
     private final Map<Subject, Long> dueNanos = new HashMap<>();
     private final Subject replaced;
     private int replacements;
-    private long overloadedAtNanos;
+
+    /** The latest time at which load or a repair made the reports of the standbys inconclusive. */
+    private long doubtfulAtNanos;
 
     PathFindings(String self) {
         this.replaced = new Subject(self, ProblemId.VIRTUAL_IP_UNREACHABLE);
@@ -64,6 +66,10 @@ final class PathFindings {
         } else if (failures.merge(subject, 1, Integer::sum) < FAILURE_THRESHOLD) {
             return;
         }
+        if (failure.isEmpty() && subject.cause() == ProblemId.CLIENT_PATH && findings.containsKey(subject)) {
+            // The same repair may have reached the leader, and the standbys' reports about it may be older.
+            doubtfulAtNanos = now;
+        }
         set(subject, failure);
         postpone(subject, interval, now);
     }
@@ -74,12 +80,12 @@ final class PathFindings {
 
     /** Records that mfsmaster is too busy to reply, which a successor would be too. */
     void onOverloaded(long now) {
-        overloadedAtNanos = now;
+        doubtfulAtNanos = now;
     }
 
-    /** Returns whether all standbys report that they cannot reach this leader, and load does not explain that. */
+    /** Returns whether all standbys report that they cannot reach this leader, and the reports are conclusive. */
     boolean isUnreachable(List<List<Degradation>> reportsOfStandbys, long now) {
-        return now - overloadedAtNanos >= LeaderReachability.TIMEOUT
+        return now - doubtfulAtNanos >= LeaderReachability.TIMEOUT
                 && reportsOfStandbys.stream()
                         .allMatch(report -> report.stream()
                                 .anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));

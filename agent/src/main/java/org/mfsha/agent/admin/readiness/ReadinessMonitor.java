@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
@@ -70,6 +71,11 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Returns the component that installs the cluster-wide settings on this node. */
     public SettingsSync settings() {
         return settings;
+    }
+
+    /** Returns the problems with the settings, and those that the checks have found beside degradations. */
+    public Stream<Problem> problems() {
+        return Stream.concat(settings.problems().stream(), leaderProbe.problem().stream());
     }
 
     private Config config() {

@@ -42,6 +42,7 @@ public record Status(
             ProblemId.MASTER_FAILED_DURING_PAUSE,
             ProblemId.STANDBY_SWAPPED,
             ProblemId.LEADER_REPLACED,
+            ProblemId.LEADER_PROBE_BLOCKED,
             ProblemId.MASTER_HUNG,
             ProblemId.NO_CHUNKSERVERS,
             ProblemId.DELETIONS_UNVERIFIED,

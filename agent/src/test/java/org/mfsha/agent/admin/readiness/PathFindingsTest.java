@@ -55,6 +55,19 @@ final class PathFindingsTest {
     }
 
     @Test
+    void reportsAreInconclusiveJustAfterAStandbyHasBeenRepaired() {
+        var reports = List.of(List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, "")));
+        var standby = new PathFindings.Subject("m2", ProblemId.CLIENT_PATH);
+        findings.set(standby, Optional.of("blocked"));
+
+        findings.record(standby, Optional.empty(), Duration.ZERO, MINUTE);
+        assertThat(findings.isUnreachable(reports, MINUTE)).isFalse();
+
+        findings.record(standby, Optional.empty(), Duration.ZERO, 2 * MINUTE);
+        assertThat(findings.isUnreachable(reports, 2 * MINUTE)).isTrue();
+    }
+
+    @Test
     void replacedLeaderIsAvoidedTwiceAsLongEachTimeUnlessTheFindingIsSuperseded() {
         findings.onReplaced(0);
         findings.expireReplacement(false, 10 * MINUTE);

@@ -62,15 +62,16 @@ final class ReadinessRulesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "true, true, false, 3",
-        "false, true, false, 3",
-        "true, false, false, 45",
-        "true, false, true, 3",
-        "false, false, true, 100"
+        "true, true, false, true, 3",
+        "false, true, false, true, 3",
+        "true, false, false, true, 45",
+        "true, false, true, true, 3",
+        "false, false, true, true, 100",
+        "true, false, false, false, 10"
     })
     void leaderIsUnreachableAfterRepeatedFailures(
-            boolean onLink, boolean reachedBefore, boolean duringOutage, int expectedSeconds) {
-        var reachability = new LeaderReachability(duringOutage);
+            boolean onLink, boolean reachedBefore, boolean duringOutage, boolean routed, int expectedSeconds) {
+        var reachability = new LeaderReachability(duringOutage, routed);
         var endpoint = new InetSocketAddress("10.0.0.100", 9421);
         assertThat(reachability.record(endpoint, onLink, reachedBefore, 0)).isFalse();
         int seconds = 0;
