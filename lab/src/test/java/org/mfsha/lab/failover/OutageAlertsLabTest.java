@@ -84,7 +84,7 @@ final class OutageAlertsLabTest extends SharedClusterTests {
 
     @Test
     void pagesIfAllChunkserversAreDown() throws Exception {
-        assertPages(() -> cluster.lab().powerOff("cs1"), () -> cluster.lab().start("cs1"));
+        assertPages(() -> cluster.lab().powerOff("cs1"), () -> cluster.lab().powerOn("cs1"));
     }
 
     /** The test of a standby cannot find this rule, so the leader first switches over. */
