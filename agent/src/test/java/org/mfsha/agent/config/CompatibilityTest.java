@@ -50,7 +50,7 @@ import tools.jackson.jr.ob.JSON;
  * it into maintenance mode, and save the same files from m2 as for the preceding release.
  */
 @ParameterizedClass
-@ValueSource(strings = "0.1.0")
+@ValueSource(strings = {"0.1.0", "0.2.0"})
 final class CompatibilityTest {
     private final Path release;
 
@@ -131,7 +131,14 @@ final class CompatibilityTest {
                         .problems())
                 .hasSameSizeAs(all)
                 .map(problem -> problem.id().label())
-                .hasSameElementsAs(Files.readAllLines(release.resolve("problem-ids.txt")));
+                .hasSameElementsAs(Files.readAllLines(release.resolveSibling("0.1.0/problem-ids.txt")));
+    }
+
+    @Test
+    void keepsProblemIds() throws IOException {
+        assertThat(ProblemId.values())
+                .extracting(ProblemId::label)
+                .containsAll(Files.readAllLines(release.resolve("problem-ids.txt")));
     }
 
     @Test
