@@ -215,7 +215,7 @@ final class ClientPathLabTest {
     void faultOnTheStandbyDoesNotRemoveALeaderThatServes() throws Exception {
         filter("m2", "output", "oifname != lo tcp dport 9420 drop");
 
-        cluster.awaitDegradation("m1", "m1", "virtual-ip-unreachable", "10.77.0.100:9420");
+        cluster.awaitProblem("m1", "leader-probe-blocked", "w1");
 
         assertThatThrownBy(() -> cluster.lab().awaitLeader(1, Duration.ofSeconds(5)))
                 .isInstanceOf(TimeoutException.class);

@@ -87,6 +87,8 @@ final class HostProfileLabTest {
             lab.thaw("cs3", CHUNKSERVER);
             snapshot(cluster, original, ".during"); // The tool calls statfs, which waits for all chunkservers.
         }
+        // This pauses the appenders. The recovery awaits a resent write, for which they could keep a lock for 80 s.
+        workload.assertNothingLostSince(start);
         cluster.awaitStatus(successor, "the end of the recovery", status -> !status.recovering());
         workload.assertNothingLostSince(start);
         assertThat(Path.of(original + ".before")).hasContent("1");
