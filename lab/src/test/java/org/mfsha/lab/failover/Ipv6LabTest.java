@@ -67,7 +67,9 @@ class Ipv6LabTest extends SharedClusterTests {
                 leader,
                 "that the standby is hot",
                 status -> status.node(standby).orElseThrow().hot());
-        assertThat(cluster.mfsha("w1", "switchover")).returns(0, Commands.Result::exit);
+        // The rule also makes the leader's next test of the standby's ports fail, which degrades the standby.
+        Commands.Result switchover = cluster.mfsha("w1", "switchover", "--force");
+        assertThat(switchover.exit()).as(switchover.output()).isZero();
         workload.assertNothingLostSince(fault);
     }
 

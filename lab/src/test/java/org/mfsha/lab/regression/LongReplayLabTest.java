@@ -37,16 +37,18 @@ class LongReplayLabTest extends SharedClusterTests {
     }
 
     @BeforeEach
-    void startLongReplay() throws Exception {
+    void createBacklog() throws Exception {
         cluster.lab().freeze(standby, ProcessSelector.MFSMASTER);
         Path script = Files.writeString(directory.resolve("snapshots"), SNAPSHOTS);
         Path mount = cluster.lab().mount("client1");
         Commands.Result result = cluster.on("client1", "bash", script.toString(), mount.toString());
         assertThat(result.exit()).as(result.output()).isZero();
-        cluster.lab().thaw(standby, ProcessSelector.MFSMASTER);
-        cluster.awaitStatus(leader, "a hot standby that has all entries, but lags", status -> {
+    }
+
+    private void awaitLaggingStandby(boolean hot) throws Exception {
+        cluster.awaitStatus(leader, "a standby that has all entries, but lags", status -> {
             AgentStatus.Node node = status.node(standby).orElseThrow();
-            return node.hot()
+            return node.hot() == hot
                     && node.lagEntries() > 0
                     && node.positionVersion()
                             == status.node(leader).orElseThrow().positionVersion();
@@ -55,6 +57,9 @@ class LongReplayLabTest extends SharedClusterTests {
 
     @Test
     void switchoverStopsLeaderOnlyAfterReplay() throws Exception {
+        cluster.lab().thaw(standby, ProcessSelector.MFSMASTER);
+        awaitLaggingStandby(true);
+
         Commands.Result result = cluster.mfsha(leader, "switchover");
 
         assertThat(result.exit()).as(result.output()).isZero();
@@ -63,7 +68,11 @@ class LongReplayLabTest extends SharedClusterTests {
 
     @Test
     void takeoverOutlastsStartTimeoutWhileReplayAdvances() throws Exception {
+        awaitLaggingStandby(false);
+
         cluster.lab().powerOff(leader);
+        // Only now, because a busy machine may need longer for the step above than for the replay.
+        cluster.lab().thaw(standby, ProcessSelector.MFSMASTER);
 
         assertThat(replayInTakeover()).isGreaterThan(Duration.ofSeconds(1));
         assertThat(cluster.log(standby)).doesNotContain("takeover failed");
