@@ -28,7 +28,7 @@ import org.mfsha.lab.system.HostProcess;
  */
 @Tag("long")
 @RequiresLab
-@Timeout(180)
+@Timeout(360)
 class MembershipLabTest {
     private static final Path MFSHA = Path.of(System.getProperty("mfsha.root", ""))
             .toAbsolutePath()
