@@ -110,9 +110,10 @@ class AnsibleLabTest {
     }
 
     private void prepareNewCluster() throws Exception {
+        hosts.machine("m1").link("lan2", hosts.machine("m2"), "lan2");
         for (String name : List.of("m1", "m2")) {
             shell(name, "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
-            shell(name, "ip link add lan2 type veth peer lan2-switch; ip link set lan2 up; ip link set lan2-switch up");
+            shell(name, "ip link set lan2 up");
             shell(name, "ip address add 10.79.0.1" + name.charAt(1) + "/24 dev lan2");
         }
         playbook.write("group_vars/all.yml", "mfsha_settings: {VERIFY_HOURS: 12}");

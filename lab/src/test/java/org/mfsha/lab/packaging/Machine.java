@@ -74,16 +74,19 @@ final class Machine implements AutoCloseable {
 
     /** Connects another machine to this machine's bridge, {@code eth0}, with a veth pair. */
     void connect(Machine other) throws IOException, InterruptedException {
-        String port = other.port();
-        List<String> network = List.of("nsenter", "--target", initPid, "--net", "ip", "link");
-        List<List<String>> commands = List.of(
-                List.of("add", port, "type", "veth", "peer", "name", "eth0", "netns", other.initPid),
-                List.of("set", port, "master", "eth0", "up"));
-        for (List<String> command : commands) {
-            List<String> all = new ArrayList<>(network);
-            all.addAll(command);
-            Commands.run(all);
-        }
+        link(other.port(), other, "eth0");
+        ipLink("set", other.port(), "master", "eth0", "up");
+    }
+
+    /** Creates a veth pair between two machines. Both interfaces are down. */
+    void link(String name, Machine other, String otherName) throws IOException, InterruptedException {
+        ipLink("add", name, "type", "veth", "peer", "name", otherName, "netns", other.initPid);
+    }
+
+    private void ipLink(String... arguments) throws IOException, InterruptedException {
+        List<String> all = new ArrayList<>(List.of("nsenter", "--target", initPid, "--net", "ip", "link"));
+        all.addAll(List.of(arguments));
+        Commands.run(all);
     }
 
     /** Drops all traffic of another machine, which does not notice it, by removing its port from the bridge. */
