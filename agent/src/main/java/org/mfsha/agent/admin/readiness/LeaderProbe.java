@@ -54,8 +54,27 @@ final class LeaderProbe {
     private long dueNanos = BootClock.nanos();
     private volatile Optional<Degradation> finding = Optional.empty();
 
-    /** The leader, if all of its ports have replied to the latest queries. */
-    private volatile Optional<String> reached = Optional.empty();
+    /** Present if all ports that this node knows have replied to the latest queries. */
+    private volatile Optional<Reached> reached = Optional.empty();
+
+    /** Holds the endpoints at which a leader has replied. */
+    record Reached(String leader, List<InetSocketAddress> endpoints) {
+        /**
+         * Returns whether there are reports of an unreachable leader, and all concern these endpoints. A witness may
+         * not know every virtual IP.
+         */
+        boolean refutes(List<Degradation> ofLeader) {
+            List<String> reports = ofLeader.stream()
+                    .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
+                    .map(Degradation::message)
+                    .toList();
+            return !reports.isEmpty() && reports.stream().allMatch(this::namesEndpoint);
+        }
+
+        private boolean namesEndpoint(String report) {
+            return endpoints.stream().map(LeaderProbe::label).anyMatch(List.of(report.split("[ ,]"))::contains);
+        }
+    }
 
     /** @param wasUnreachable whether this node has been replaced as the leader because it was unreachable */
     LeaderProbe(Cluster cluster, BooleanSupplier wasUnreachable) {
@@ -70,11 +89,10 @@ final class LeaderProbe {
 
     /** Returns a warning if another node reports the leader as unreachable although this node reaches it. */
     Optional<Problem> problem() {
-        return reached.flatMap(node -> cluster.health().degradationsOf(node).stream()
-                .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                .findFirst()
-                .map(_ -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on " + node
-                        + ", but a standby does not: open the client and chunkserver ports between the candidates")));
+        return reached.filter(found -> found.refutes(cluster.health().degradationsOf(found.leader())))
+                .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on "
+                        + found.leader()
+                        + ", but a standby does not: open the client and chunkserver ports between the candidates"));
     }
 
     /** Queries the leader if that is due. Should be called about twice a second. */
@@ -138,14 +156,23 @@ final class LeaderProbe {
             }
         }
         dueNanos = BootClock.nanos() + (awaitsReply ? 0 : INTERVAL_NANOS);
-        reached = allReplied ? Optional.of(node) : Optional.empty();
+        reached = allReplied ? Optional.of(new Reached(node, endpoints)) : Optional.empty();
         finding = unreachable
                 .filter(_ -> !isWitness || !hasStandby(config, node))
-                .map(endpoint -> new Degradation(
-                        node,
-                        ProblemId.VIRTUAL_IP_UNREACHABLE,
-                        self.name() + " gets no reply from " + endpoint.getHostString() + ":" + endpoint.getPort()
-                                + ", so clients may hang. Open the port in the firewalls of both nodes"));
+                .map(endpoint -> report(self.name(), node, endpoint));
+    }
+
+    /** Returns the report of a node that gets no reply from one of the leader's endpoints. */
+    static Degradation report(String reporter, String leaderName, InetSocketAddress endpoint) {
+        return new Degradation(
+                leaderName,
+                ProblemId.VIRTUAL_IP_UNREACHABLE,
+                reporter + " gets no reply from " + label(endpoint)
+                        + ", so clients may hang. Open the port in the firewalls of both nodes");
+    }
+
+    private static String label(InetSocketAddress endpoint) {
+        return endpoint.getHostString() + ":" + endpoint.getPort();
     }
 
     private boolean hasStandby(Config config, String leaderName) {

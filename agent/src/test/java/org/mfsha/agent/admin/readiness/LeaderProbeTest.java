@@ -1,0 +1,28 @@
+package org.mfsha.agent.admin.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class LeaderProbeTest {
+    private static final InetSocketAddress FIRST = new InetSocketAddress("10.77.0.100", 9421);
+    private static final InetSocketAddress SECOND = new InetSocketAddress("110.77.0.100", 9421);
+
+    private final LeaderProbe.Reached reached = new LeaderProbe.Reached("m1", List.of(FIRST));
+
+    @Test
+    void replyRefutesReportAboutTheSameEndpoint() {
+        assertThat(reached.refutes(List.of(LeaderProbe.report("m2", "m1", FIRST))))
+                .isTrue();
+        assertThat(reached.refutes(List.of())).isFalse();
+    }
+
+    @Test
+    void replyDoesNotRefuteReportAboutAnUnknownVirtualIp() {
+        var reports = List.of(LeaderProbe.report("m2", "m1", FIRST), LeaderProbe.report("m3", "m1", SECOND));
+
+        assertThat(reached.refutes(reports)).isFalse();
+    }
+}
