@@ -117,16 +117,23 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
 
     @Test
     void conflictForSecondAddressDoesNotPreventTheLastTakeover() throws Exception {
+        // Only cs1 replies to ARP requests. The standby must still reach the leader, which would otherwise switch over.
+        String mac = cluster.on(leader, "ip", "-brief", "link", "show", "eth1")
+                .output()
+                .split(" +", -1)[2];
+        var neighbours = cluster.lab().host(standby).namespace();
+        neighbours.ip("neighbour", "replace", SECOND_VIRTUAL_IP, "dev", "eth1", "nud", "permanent", "lladdr", mac);
         cluster.lab().host("cs1").namespace().ip("addr", "add", SECOND_VIRTUAL_IP + "/24", "dev", "eth1");
         try {
-            cluster.lab().host(leader).namespace().ip("link", "set", "eth1", "arp", "off"); // Only cs1 replies.
+            cluster.on(leader, "sysctl", "-w", "net.ipv4.conf.eth1.arp_ignore=8");
             cluster.awaitNotReady(standby, standby, "secondary-address-conflict", SECOND_VIRTUAL_IP);
             cluster.lab().kill(leader, ProcessSelector.ALL);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         } finally {
             cluster.lab().host("cs1").namespace().ip("addr", "del", SECOND_VIRTUAL_IP + "/24", "dev", "eth1");
-            cluster.lab().host(leader).namespace().ip("link", "set", "eth1", "arp", "on");
+            cluster.on(leader, "sysctl", "-w", "net.ipv4.conf.eth1.arp_ignore=0");
+            neighbours.ip("neighbour", "flush", "to", SECOND_VIRTUAL_IP, "nud", "permanent");
         }
     }
 
