@@ -117,6 +117,14 @@ abstract class ExternalElectionLabTests {
         }
     }
 
+    private void stopFailoverManager(String name) throws Exception {
+        failoverManagerPids(name).forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy));
+        Await.until(
+                "the failover manager on " + name + " to exit",
+                Cluster.TIMEOUT,
+                () -> failoverManagerPids(name).isEmpty());
+    }
+
     /**
      * Waits until the failover manager on a host is in the BACKUP state, in which it would claim the virtual IP if it
      * were free.
@@ -162,12 +170,14 @@ abstract class ExternalElectionLabTests {
         String third = successors().getLast();
         occupyClientPort(second);
         cluster.expectIncident("proxy failed");
+        stopFailoverManager(third); // ucarp does not guarantee that the preferred host is the first to try.
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);
+        cluster.awaitLog(second, "takeover failed");
+        startFailoverManager(third);
 
         awaitServing(third);
         workload.assertOnlyLastOperationsLostSince(fault);
-        assertThat(cluster.log(second)).contains("takeover failed");
         assertThat(failoverManagerLog(second)).content().contains(releaseLogMessage());
 
         cluster.lab().kill(second, new ProcessSelector.Named("perl"));
@@ -179,6 +189,19 @@ abstract class ExternalElectionLabTests {
     @Test
     @Order(Integer.MAX_VALUE) // It ends the workload.
     void rollbackKeepsLeaderAndRebuildsStandbys() throws Exception {
+        // The hardest case: both hosts that the failover manager prefers must refuse the virtual IP.
+        String last = cluster.candidates().getLast();
+        for (String name : cluster.candidates()) {
+            if (!name.equals(last) && !name.equals(leader)) {
+                stopFailoverManager(name);
+            }
+        }
+        if (!leader.equals(last)) {
+            stopFailoverManager(leader);
+        }
+        awaitServing(last);
+        resetCluster();
+        assertThat(leader).isEqualTo(last);
         workload.close();
         workload = null;
         String version = cluster.mfsha(leader, "status").output().replaceFirst("(?s).*?\\(here\\).*?:([0-9]+).*", "$1");
