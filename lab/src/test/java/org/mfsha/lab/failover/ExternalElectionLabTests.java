@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -43,6 +44,7 @@ abstract class ExternalElectionLabTests {
     private static final Pattern STATE = Pattern.compile("(?:Entering|Switching to state:) (\\w+)");
 
     private final ProcessSelector failoverManager;
+    private final List<Long> startedPids = new ArrayList<>();
     private Cluster cluster;
     private ClientWorkload workload;
     private String leader;
@@ -90,6 +92,9 @@ abstract class ExternalElectionLabTests {
         if (cluster != null) {
             cluster.close();
         }
+        for (long pid : startedPids) {
+            Files.deleteIfExists(Path.of("/run/mfsha-ucarp-" + pid + ".refusals")); // Lab hosts share /run.
+        }
     }
 
     @BeforeEach
@@ -109,11 +114,11 @@ abstract class ExternalElectionLabTests {
     private void startFailoverManager(String name) throws IOException {
         Host host = cluster.lab().host(name);
         if (cluster.lab().processes(name, failoverManager).isEmpty()) {
-            Commands.start(
+            startedPids.add(Commands.start(
                     host.namespace()
                             .inside(failoverManagerCommand(
                                     host, cluster.candidates().indexOf(name))),
-                    failoverManagerLog(name));
+                    failoverManagerLog(name)));
         }
     }
 
