@@ -24,7 +24,7 @@ RESULTS = {
     "sizes": {"measured": {str: NUMBER}},
     "protection": {"measured": {str: NUMBER}},
     "retry-errors": {"failed_jobs": [int]},
-    "losses": {"records": [{"record": {"takeover", "recheck", "failure", "totals"}}]},
+    "losses": {"records": [{"record": {"takeover", "recheck", "failure"}}]},
 }
 PARAMETERS = {
     "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
@@ -52,7 +52,6 @@ class Cell:
         self.planned, self.environment = newest["planned"], environment(newest)
         self.results = [trial["result"] for trial in self.trials]
         self.commits = list(dict.fromkeys(trial["commit"] for trial in self.trials))
-        self.imported = any("imported" in trial for trial in self.trials)
         self.timed_out = sum(trial["outcome"] == "timed-out" for trial in self.trials)
         self.failed = sum(each["outcome"] == "failed" and each["series"] >= newest["series"] for each in records)
 

@@ -107,8 +107,8 @@ class Figures:
         return [record for result in self._data.cell(name).results for record in result["records"]]
 
     def faults(self, name):
-        """The number of faults in a cell of losses. An imported record of totals stands for several."""
-        return f"{sum(record.get('runs', record['record'] == 'takeover') for record in self._loss_records(name)):,}"
+        """The number of faults in a cell of losses."""
+        return f"{sum(record['record'] == 'takeover' for record in self._loss_records(name)):,}"
 
     def failures(self, name):
         """The number of times that the cluster of a cell of losses did not recover."""

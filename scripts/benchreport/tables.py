@@ -140,7 +140,7 @@ def losses(data):
 
 
 def provenance_row(cell):
-    commits = ", ".join(commit[:8] for commit in cell.commits) + " (imported)" * cell.imported
+    commits = ", ".join(commit[:8] for commit in cell.commits)
     trials = f"{len(cell.trials)}{f' of {cell.planned}' * (len(cell.trials) < cell.planned)}"
     return [cell.name, commits, trials, cell.failed]
 

@@ -9,7 +9,7 @@ import org.mfsha.lab.control.JsonFields;
 /**
  * Holds one line of a cell's file.
  *
- * @param planned the number of results that complete the series; an imported series may differ from its cell
+ * @param planned the number of results that complete the series; the cell may have another number today
  * @param renewal the selection of cells for which {@code NEW=1} started the series; otherwise empty
  * @param seconds the duration of the trial, including the set-up that it needed
  */

@@ -101,9 +101,9 @@ class PlannerTest {
     }
 
     @Test
-    void importedSeriesIsCompleteByItsOwnPlan() throws IOException {
-        TrialRecord imported = new TrialRecord(1, 1, 1, "", Instant.EPOCH, origin("old", 0), 0, OK);
-        records.put("overhead", new ArrayList<>(List.of(imported)));
+    void olderSeriesIsCompleteByItsOwnPlan() throws IOException {
+        TrialRecord older = new TrialRecord(1, 1, 1, "", Instant.EPOCH, origin("old", 0), 0, OK);
+        records.put("overhead", new ArrayList<>(List.of(older)));
         assertThat(planner("overhead", HERE, false).remaining()).isEmpty();
         invoke("overhead", HERE, true, 3, OK);
         assertThat(invoke("overhead", origin("b", 23), true, 99, OK)).hasSize(5).containsOnly(2);
