@@ -8,11 +8,15 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
@@ -46,6 +50,9 @@ final class LeaderProbe {
     private static final Logger LOG = System.getLogger(LeaderProbe.class.getName());
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
+    /** Finds the endpoints in the message of a {@link #report}; the health report has no field for them. */
+    private static final Pattern REPORTED_ENDPOINTS = Pattern.compile(" gets no reply from ([^,]+),");
+
     private final Cluster cluster;
     private final BooleanSupplier wasUnreachable;
     private final Set<InetSocketAddress> everReached = new HashSet<>();
@@ -68,11 +75,13 @@ final class LeaderProbe {
                     .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
                     .map(Degradation::message)
                     .toList();
-            return !reports.isEmpty() && reports.stream().allMatch(this::namesEndpoint);
+            return !reports.isEmpty() && reports.stream().allMatch(this::namesOnlyReachedEndpoints);
         }
 
-        private boolean namesEndpoint(String report) {
-            return endpoints.stream().map(LeaderProbe::label).anyMatch(List.of(report.split("[ ,]"))::contains);
+        private boolean namesOnlyReachedEndpoints(String report) {
+            Matcher named = REPORTED_ENDPOINTS.matcher(report);
+            List<String> labels = endpoints.stream().map(LeaderProbe::label).toList();
+            return named.find() && labels.containsAll(List.of(named.group(1).split(" and ")));
         }
     }
 
@@ -139,7 +148,7 @@ final class LeaderProbe {
         Node self = config.cluster().self();
         boolean isWitness = self.kind() == NodeKind.WITNESS;
         List<InetSocketAddress> endpoints = endpoints(config, ports);
-        Optional<InetSocketAddress> unreachable = Optional.empty();
+        List<InetSocketAddress> unreachable = new ArrayList<>();
         boolean allReplied = !endpoints.isEmpty();
         boolean awaitsReply = false;
         for (InetSocketAddress endpoint : endpoints) {
@@ -152,22 +161,22 @@ final class LeaderProbe {
             allReplied &= success;
             awaitsReply |= !success && (expected || everReached.contains(endpoint));
             if (reachability.record(endpoint, expected, success, BootClock.nanos())) {
-                unreachable = Optional.of(endpoint);
+                unreachable.add(endpoint);
             }
         }
         dueNanos = BootClock.nanos() + (awaitsReply ? 0 : INTERVAL_NANOS);
         reached = allReplied ? Optional.of(new Reached(node, endpoints)) : Optional.empty();
-        finding = unreachable
-                .filter(_ -> !isWitness || !hasStandby(config, node))
-                .map(endpoint -> report(self.name(), node, endpoint));
+        boolean reports = !unreachable.isEmpty() && (!isWitness || !hasStandby(config, node));
+        finding = reports ? Optional.of(report(self.name(), node, unreachable)) : Optional.empty();
     }
 
-    /** Returns the report of a node that gets no reply from one of the leader's endpoints. */
-    static Degradation report(String reporter, String leaderName, InetSocketAddress endpoint) {
+    /** Returns the report of a node that gets no reply from these endpoints of the leader. */
+    static Degradation report(String reporter, String leaderName, List<InetSocketAddress> endpoints) {
+        String labels = endpoints.stream().map(LeaderProbe::label).collect(Collectors.joining(" and "));
         return new Degradation(
                 leaderName,
                 ProblemId.VIRTUAL_IP_UNREACHABLE,
-                reporter + " gets no reply from " + label(endpoint)
+                reporter + " gets no reply from " + labels
                         + ", so clients may hang. Open the port in the firewalls of both nodes");
     }
 

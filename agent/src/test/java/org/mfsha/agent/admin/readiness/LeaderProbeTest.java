@@ -14,15 +14,24 @@ class LeaderProbeTest {
 
     @Test
     void replyRefutesReportAboutTheSameEndpoint() {
-        assertThat(reached.refutes(List.of(LeaderProbe.report("m2", "m1", FIRST))))
+        assertThat(reached.refutes(List.of(LeaderProbe.report("m2", "m1", List.of(FIRST)))))
                 .isTrue();
         assertThat(reached.refutes(List.of())).isFalse();
     }
 
     @Test
     void replyDoesNotRefuteReportAboutAnUnknownVirtualIp() {
-        var reports = List.of(LeaderProbe.report("m2", "m1", FIRST), LeaderProbe.report("m3", "m1", SECOND));
+        var reports = List.of(LeaderProbe.report("m2", "m1", List.of(FIRST)), LeaderProbe.report("m3", "m1", List.of(SECOND)));
 
         assertThat(reached.refutes(reports)).isFalse();
+    }
+
+    @Test
+    void replyMustCoverEveryEndpointOfAReport() {
+        var reports = List.of(LeaderProbe.report("m2", "m1", List.of(SECOND, FIRST)));
+
+        assertThat(reached.refutes(reports)).isFalse();
+        assertThat(new LeaderProbe.Reached("m1", List.of(FIRST, SECOND)).refutes(reports))
+                .isTrue();
     }
 }
