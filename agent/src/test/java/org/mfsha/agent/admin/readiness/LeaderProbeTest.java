@@ -21,7 +21,8 @@ class LeaderProbeTest {
 
     @Test
     void replyDoesNotRefuteReportAboutAnUnknownVirtualIp() {
-        var reports = List.of(LeaderProbe.report("m2", "m1", List.of(FIRST)), LeaderProbe.report("m3", "m1", List.of(SECOND)));
+        var reports = List.of(
+                LeaderProbe.report("m2", "m1", List.of(FIRST)), LeaderProbe.report("m3", "m1", List.of(SECOND)));
 
         assertThat(reached.refutes(reports)).isFalse();
     }
