@@ -421,6 +421,7 @@ final class RandomOperations {
         } finally {
             if (killed) {
                 Signals.KILL.send(List.of(pid));
+                Mounts.abort(directory);
             }
             try {
                 Posix.close(descriptor);

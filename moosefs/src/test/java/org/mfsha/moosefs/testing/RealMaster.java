@@ -149,8 +149,11 @@ public final class RealMaster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            for (Path mountPoint : List.copyOf(mounts)) {
-                unmount(mountPoint);
+            while (!mounts.isEmpty()) {
+                // -f fails pending requests. A killed mfsmount never exits if one of its own threads has sent one.
+                // A user namespace may not permit -f.
+                String script = "umount -f -l \"$0\" || umount -l \"$0\"";
+                run("timeout", "20", "sh", "-c", script, mounts.removeLast().toString());
             }
         } finally {
             kill();
