@@ -1,6 +1,7 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -26,6 +27,9 @@ import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 import org.mfsha.lab.system.Signals;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Controls a test cluster whose hosts are network namespaces: starts daemons, injects faults and queries the agents.
@@ -433,6 +437,20 @@ public final class Lab implements AutoCloseable {
                 timeout,
                 () -> leader().flatMap(status -> status.node(host).filter(status::isReady))
                         .isPresent());
+    }
+
+    /** Waits until all chunkserver hosts have reported their disks. Until then, new chunks get too few copies. */
+    public void awaitChunkserverDisks(Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
+        Await.until("all chunkservers to report their disks", timeout, () -> {
+            ChunkserverList list = host("client1").namespace().call(() -> {
+                try (MasterProbe probe = MasterProbe.connect(master, timeout)) {
+                    return probe.chunkservers();
+                }
+            });
+            return list.servers().stream().filter(Chunkserver::hasDisks).count()
+                    >= hosts(HostKind.CHUNKSERVER).size();
+        });
     }
 
     /** Waits until the leader reports at least one synchronous standby. */

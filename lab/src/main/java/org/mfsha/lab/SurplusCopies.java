@@ -1,7 +1,6 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,9 +16,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.moosefs.wire.ChunkserverList;
-import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Makes mfsmaster delete surplus chunk copies from slow disks, and compares its list of these copies with the disks.
@@ -52,8 +48,7 @@ public final class SurplusCopies {
 
     /** Creates files, lowers their goals by one, and returns when chunkservers are deleting the surplus copies. */
     public void startDeleting(Duration perDeletion) throws IOException, InterruptedException, TimeoutException {
-        // A chunkserver that has just started gets no new chunks, and replication starts only after a minute.
-        Await.until("all chunkservers to report their disks", TIMEOUT, this::allHaveDisks);
+        lab.awaitChunkserverDisks(TIMEOUT);
         Files.createDirectories(directory);
         for (int goal = 1; goal < chunkservers.size(); goal++) {
             setGoal(goal + 1, "a", List.of(directory.toString()));
@@ -73,17 +68,6 @@ public final class SurplusCopies {
                 "a deletion in progress",
                 TIMEOUT,
                 () -> copies().stream().anyMatch(file -> !file.listed().containsAll(file.stored())));
-    }
-
-    private boolean allHaveDisks() throws IOException, InterruptedException {
-        var master =
-                new InetSocketAddress(LabNetwork.VIRTUAL_IP, lab.spec().ports().clients());
-        ChunkserverList list = client.namespace().call(() -> {
-            try (MasterProbe probe = MasterProbe.connect(master, TIMEOUT)) {
-                return probe.chunkservers();
-            }
-        });
-        return list.servers().stream().filter(Chunkserver::hasDisks).count() >= chunkservers.size();
     }
 
     /**

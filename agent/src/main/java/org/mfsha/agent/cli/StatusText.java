@@ -208,6 +208,9 @@ public final class StatusText {
             return "all changes after the restored version were UNDONE";
         }
         long count = takeover.lostCount();
+        if (takeover.hasAllAcked() && takeover.warning().isPresent()) {
+            return "data may be at RISK";
+        }
         if (takeover.hasAllAcked()) {
             boolean appendsPreserved =
                     takeover.appends().filter(AppendOutcome::preserved).isPresent();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordFile;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
@@ -104,9 +105,15 @@ public final class TakeoverHistory {
 
     /**
      * Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery.
+     * If a warning or long names leave too little room, the first phases are combined.
      */
     public static String serialize(TakeoverRecord record) {
-        return RecordFile.toLine(record.withLost(List.of(), 0).withRecovery(Optional.empty()));
+        TakeoverRecord shortened = record.withLost(List.of(), 0).withRecovery(Optional.empty());
+        while (RecordFile.toLine(shortened).length() > PeerCodec.MAX_TAKEOVER_BYTES
+                && shortened.phases().size() > 1) {
+            shortened = shortened.withFirstPhasesCombined();
+        }
+        return RecordFile.toLine(shortened);
     }
 
     /** Adds serialized takeovers from the peers' heartbeats, which repeat them. Must be called from a single thread. */
@@ -197,6 +204,14 @@ public final class TakeoverHistory {
     /** Returns all takeovers, oldest first. */
     public synchronized List<TakeoverRecord> all() {
         return List.copyOf(byEpoch.values());
+    }
+
+    /** Returns whether a takeover of the last seven days could not verify some chunk operations. */
+    public synchronized boolean hasRecentUnverifiedChunks() {
+        Instant since = Instant.now().minus(Duration.ofDays(7));
+        return byEpoch.values().stream()
+                .filter(takeover -> takeover.startedAt().isAfter(since))
+                .anyMatch(takeover -> takeover.warning().orElse("").contains(TakeoverRecord.UNVERIFIED_CHUNKS));
     }
 
     /** Returns the latest takeover. */

@@ -25,8 +25,7 @@ import org.mfsha.moosefs.files.ReplicaDir;
  * result and exits. In this mode mfsmaster opens no socket, reads no exports and forks no changelog writer (init.h,
  * RestoreRunTab, 3.0.117).
  *
- * <p>A background restore runs at the lowest CPU and I/O priority and is the first process to be killed when memory
- * runs out.
+ * <p>A restore is the first process to be killed when memory runs out, because a standby may run beside it.
  */
 public final class OfflineRestore {
     private static final Logger LOG = System.getLogger(OfflineRestore.class.getName());
@@ -52,7 +51,7 @@ public final class OfflineRestore {
 
     /** The scheduling priority of a restore. */
     public enum RestorePriority {
-        /** Uses only idle CPU and disk time, and is killed first when memory runs out. */
+        /** Uses only idle CPU and disk time. */
         BACKGROUND,
         /** Runs without lowering its priority, because a caller is waiting for the result. */
         URGENT
@@ -125,9 +124,7 @@ public final class OfflineRestore {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            if (priority == RestorePriority.BACKGROUND) {
-                raiseOomScore(restore.pid());
-            }
+            raiseOomScore(restore.pid());
             await(restore, timeout, shouldContinue, watch);
         } finally {
             restore.destroyForcibly();

@@ -28,7 +28,6 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
-import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.Route;
@@ -104,9 +103,8 @@ final class ReplicaBuilder {
         Path work = store.runDirectory().resolve("checkpoint");
         discard(work);
         try {
-            ReplicaDir copy = ReplicaDirAssembler.assemble(source, work, untilVersion);
-            ReplayFilter.from(MetadataFile.open(copy.checkpoint()), store.rejectedEntries()::isSkipped)
-                    .applyTo(copy.changelog(), _ -> {});
+            ReplicaDir copy =
+                    store.assembleForRestore(source, work, untilVersion).replica();
             OfflineRestore.trackProgress(progress, "saving a checkpoint", work);
             launcher.offlineRestore(OfflineRestore.RestorePriority.URGENT).run(work, CHECKPOINT_TIMEOUT, () -> true);
             return assembleAndLoad(ReplicaDirSource.scan(work), lineage, OptionalLong.of(copy.nextVersion()));

@@ -90,11 +90,7 @@ final class AgentOperations {
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
         var failover = new FailoverOperation(self, cluster.core(), node);
 
-        table.add(
-                Api.STATUS,
-                (caller, _) -> caller.release().isPresent()
-                        ? status.collect()
-                        : status.collect().forFirstRelease());
+        table.add(Api.STATUS, (caller, _) -> status.collect().forRelease(caller.release()));
         table.add(Api.HISTORY, (_, _) -> cluster.history().all());
         table.add(
                 Api.VERIFICATIONS,

@@ -34,6 +34,7 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.LostTail;
 
 /**
@@ -204,11 +205,9 @@ public final class LeaderController {
         master.onGuardSuspended(events::guardSuspended);
         long epoch = request.epoch();
         boolean listening = false;
-        Recovery recovery = Recovery.prepare(
-                virtualIp,
-                request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports()),
-                cluster.deletions(),
-                settings);
+        Recovery.Predecessor predecessor =
+                request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports());
+        Recovery recovery = Recovery.prepare(virtualIp, predecessor, cluster.deletions(), settings);
         request.phases().endPhase("prepare-proxy");
         try {
             // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
@@ -224,6 +223,14 @@ public final class LeaderController {
                 virtualIp.dropUnqueuedReplies(true);
             }
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
+            ChunkResolution chunks = ChunkOperationResolver.run(
+                    standby,
+                    launcher,
+                    lost,
+                    predecessor.lostHost(),
+                    recovery.isProxying(),
+                    () -> leaseOf(epoch).isPresent(),
+                    request.phases());
             var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS)), lost);
             Takeover.TakeoverResult result = takeover.run(
                     standby,
@@ -239,6 +246,8 @@ public final class LeaderController {
             Path replicaDir = standby.replica().directory();
             recovery.start(
                     result.inherited(),
+                    chunks,
+                    cluster.history().hasRecentUnverifiedChunks(),
                     carriedOver,
                     complete,
                     adoption.map(Adoption.Result::drained)
@@ -259,7 +268,13 @@ public final class LeaderController {
             activeMaster.start(settings.synchronous());
             // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
-            cluster.history().add(request.toRecord(adoption, listeningAt, result.idsAreSafe(), replica.isColdStart()));
+            cluster.history()
+                    .add(request.toRecord(
+                            adoption,
+                            listeningAt,
+                            result.idsAreSafe(),
+                            chunks.unverified().size(),
+                            replica.isColdStart()));
             activeMaster.scheduleEndOfOverrides(launcher);
             return activeMaster;
         } finally {

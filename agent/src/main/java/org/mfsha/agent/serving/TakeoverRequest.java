@@ -3,6 +3,7 @@ package org.mfsha.agent.serving;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -141,10 +142,22 @@ public record TakeoverRequest(
      *
      * @param adoption present if the takeover replaced an unmanaged mfsmaster
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
+     * @param unverifiedChunks the number of {@link org.mfsha.moosefs.takeover.ChunkResolution#unverified} operations
      * @param coldStart see {@link LocalReplica#isColdStart}
      */
     TakeoverRecord toRecord(
-            Optional<Adoption.Result> adoption, Instant listeningAt, boolean idsAreSafe, boolean coldStart) {
+            Optional<Adoption.Result> adoption,
+            Instant listeningAt,
+            boolean idsAreSafe,
+            int unverifiedChunks,
+            boolean coldStart) {
+        List<String> warnings = new ArrayList<>();
+        if (unverifiedChunks > 0) {
+            warnings.add(unverifiedChunks + TakeoverRecord.UNVERIFIED_CHUNKS + ": see the new leader's log");
+        }
+        if (!idsAreSafe) {
+            warnings.add(IDS_AT_RISK);
+        }
         return new TakeoverRecord(
                 epoch(),
                 lineage.last().orElseThrow().leader().name(),
@@ -159,7 +172,7 @@ public record TakeoverRequest(
                 adoption.map(Adoption.Result::drained)
                         .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty(),
-                idsAreSafe ? Optional.empty() : Optional.of(IDS_AT_RISK));
+                warnings.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", warnings)));
     }
 
     private String reasonLabel(boolean coldStart) {

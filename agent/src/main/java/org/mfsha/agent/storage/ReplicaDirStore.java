@@ -17,6 +17,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.ReplayFilter;
 
 /**
  * Manages this node's directories under DATA_PATH: replicas, leader logs, the archive and runtime files. The package
@@ -63,6 +68,20 @@ public final class ReplicaDirStore {
     public RejectedEntries rejectedEntries() {
         return rejectedEntries;
     }
+
+    /**
+     * Assembles a temporary copy of a replica that {@code mfsmaster restore} can replay, with the same entries masked
+     * as for a standby. The arguments are those of {@link ReplicaDirAssembler#assemble}.
+     */
+    public Copy assembleForRestore(ReplicaDirSource source, Path target, OptionalLong untilVersion) throws IOException {
+        ReplicaDir copy = ReplicaDirAssembler.assemble(source, target, untilVersion);
+        ReplayFilter filter = ReplayFilter.from(MetadataFile.open(copy.checkpoint()), rejectedEntries()::isSkipped);
+        filter.applyTo(copy.changelog(), _ -> {});
+        return new Copy(copy, filter);
+    }
+
+    /** The result of {@link #assembleForRestore}, with the filter that has seen all its entries. */
+    public record Copy(ReplicaDir replica, ReplayFilter filter) {}
 
     /** Requests that the next replica that is built from the given one starts with a new checkpoint. */
     public void requestCheckpoint(Path replicaDir) {

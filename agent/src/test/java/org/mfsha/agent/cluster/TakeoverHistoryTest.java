@@ -140,8 +140,8 @@ final class TakeoverHistoryTest {
     }
 
     @Test
-    void typicalSerializedTakeoverFitsIn800Characters() {
-        List<Phase> many = java.util.stream.IntStream.range(0, 9)
+    void serializedTakeoverWithWarningFitsIn800Characters() {
+        List<Phase> many = java.util.stream.IntStream.range(0, 14)
                 .mapToObj(i -> new Phase("open-gate-to-listening" + i, 1_000_000))
                 .toList();
         String name = "x".repeat(32);
@@ -157,9 +157,14 @@ final class TakeoverHistoryTest {
                 0,
                 false,
                 Optional.empty(),
-                Optional.empty());
+                Optional.of("w".repeat(200)));
+
+        history.addSerialized(List.of(TakeoverHistory.serialize(record)));
 
         assertThat(TakeoverHistory.serialize(record)).hasSizeLessThanOrEqualTo(800);
+        TakeoverRecord received = history.last().orElseThrow();
+        assertThat(received.warning()).isEqualTo(record.warning());
+        assertThat(received.phases().stream().mapToLong(Phase::micros).sum()).isEqualTo(14_000_000);
     }
 
     @ParameterizedTest

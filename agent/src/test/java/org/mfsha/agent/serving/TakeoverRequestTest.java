@@ -86,8 +86,8 @@ final class TakeoverRequestTest {
                 Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
 
         assertThat(adoptions)
-                .map(adoption ->
-                        request.toRecord(adoption, Instant.EPOCH, true, false).hasAllAcked())
+                .map(adoption -> request.toRecord(adoption, Instant.EPOCH, true, 0, false)
+                        .hasAllAcked())
                 .containsExactly(false, false, true);
         assertThat(adoptions.stream().flatMap(Optional::stream))
                 .map(adoption -> adoption.lostTail().mayHaveReachedClients())
@@ -99,11 +99,22 @@ final class TakeoverRequestTest {
     void historyAdvisesRemountingOnlyIfTheReservationWasInsufficient(boolean idsAreSafe) {
         var lineage = new Lineage(List.of(new EpochRecord(2, new NodeId("a"), 100, Reason.LEASE_LOST)));
         var record = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
-                .toRecord(Optional.empty(), Instant.EPOCH, idsAreSafe, false)
+                .toRecord(Optional.empty(), Instant.EPOCH, idsAreSafe, 0, false)
                 .withLost(List.of(), 1)
                 .withRecovery(Optional.empty());
 
         assertThat(StatusText.render(record).contains("remount the clients")).isNotEqualTo(idsAreSafe);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void historyDeniesAnyLossOnlyIfAllChunkOperationsAreVerified(int unverified) {
+        var lineage = new Lineage(List.of(new EpochRecord(2, new NodeId("a"), 100, Reason.LEASE_LOST)));
+        var record = new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
+                .toRecord(Optional.empty(), Instant.EPOCH, true, unverified, false);
+
+        assertThat(StatusText.render(record).contains("no acknowledged")).isEqualTo(unverified == 0);
+        assertThat(StatusText.render(record).contains("3 chunk operations")).isEqualTo(unverified == 3);
     }
 
     @ParameterizedTest
@@ -119,7 +130,7 @@ final class TakeoverRequestTest {
                 new EpochRecord(1, new NodeId(previousLeader), 1, Reason.FIRST_START),
                 new EpochRecord(2, new NodeId("a"), 100, reason)));
         var record = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
-                .toRecord(Optional.empty(), Instant.EPOCH, true, coldStart);
+                .toRecord(Optional.empty(), Instant.EPOCH, true, 0, coldStart);
 
         assertThat(StatusText.render(record)).contains(label, summary);
     }

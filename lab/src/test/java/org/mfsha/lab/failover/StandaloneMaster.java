@@ -17,7 +17,7 @@ import org.mfsha.lab.system.HostProcess;
  * Runs an unmanaged mfsmaster as an operator would without mfsha: on a single host that has the master's address
  * permanently.
  */
-final class StandaloneMaster {
+public final class StandaloneMaster {
     private static final String NEW_INSTALLATION = "MFSM NEW";
 
     private final Host host;
@@ -64,7 +64,8 @@ final class StandaloneMaster {
      * Starts an mfsmaster that serves at the virtual IP. If this MooseFS version has no mfssupervisor to request a
      * save, restarts mfsmaster once so that it has saved its metadata.
      */
-    static StandaloneMaster startOnVirtualIp(Host host) throws IOException, InterruptedException, TimeoutException {
+    public static StandaloneMaster startOnVirtualIp(Host host)
+            throws IOException, InterruptedException, TimeoutException {
         host.namespace().ip("address", "add", Cluster.VIRTUAL_IP + "/24", "dev", "eth0");
         StandaloneMaster master = startNewInstallation(host);
         if (!Files.exists(host.moosefs().program("mfssupervisor"))) {

@@ -29,7 +29,7 @@ public enum ChangelogOperation {
     CHUNKFLAGSCLR(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     CREATE(OnChunks.NONE, OnFiles.CREATE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     CSADD(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
-    CSDBOP(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
+    CSDBOP(OnChunks.CHUNKSERVER, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     CSDEL(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     CUSTOMER(OnChunks.NONE, OnFiles.NONE, OnSessions.SKIP_ID, OnOpenFiles.NONE, OnSizes.NONE),
     EMPTYRESERVED(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
@@ -73,7 +73,7 @@ public enum ChangelogOperation {
     SETPATH(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SETSCLASS(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SETTRASHTIME(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
-    SETVERSION(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
+    SETVERSION(OnChunks.SET_VERSION, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SETXATTR(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SNAPSHOT(OnChunks.SHARE, OnFiles.SNAPSHOT, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SYMLINK(OnChunks.NONE, OnFiles.SYMLINK, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
@@ -87,9 +87,9 @@ public enum ChangelogOperation {
 
     /** The effect on chunks, their ids and locks, and the lengths of files (chunks.c, filesystem.c). */
     public enum OnChunks {
-        /** None of the others. It may change the version or the flags of a chunk, or delete a closed file. */
+        /** None of the others. It may change the flags of a chunk, or delete a closed file. */
         NONE,
-        /** {@code (inode,index,...):chunk} locks a chunk, which may be new, for a write. */
+        /** {@code (inode,index,sends a command,...):chunk} locks a chunk, which may be new, for a write. */
         WRITE,
         /** {@code (inode,index):chunk} locks a chunk, which may be new, for a truncation. */
         TRUNCATE,
@@ -97,7 +97,7 @@ public enum ChangelogOperation {
         UNLOCK,
         /** {@code (inode,index,previous chunk,chunk)} undoes a failed write or truncation, and releases its lock. */
         ROLL_BACK,
-        /** {@code (chunk,...)} creates a chunk that belongs to no file. */
+        /** {@code (chunk,version,...)} creates a chunk that belongs to no file. */
         ADD,
         /** {@code (chunk,...)} deletes a chunk. */
         DELETE,
@@ -105,12 +105,16 @@ public enum ChangelogOperation {
         SKIP_IDS,
         /** May add any chunk to a further file, and remove chunks from that file. */
         SHARE,
-        /** Removes an unlocked chunk from its file. The replay could also put another chunk in its place. */
+        /** {@code (inode,index,chunk)} replaces an unlocked chunk of a file. mfsmaster logs only 0, a hole. */
         DETACH,
         /** {@code (inode,length[,sets the time])} sets the length, and removes the chunks beyond it from the file. */
         SET_LENGTH,
-        /** {@code (inode,...)} may remove any chunk from the file. */
-        REPAIR
+        /** {@code (inode,index):version} sets the version of a file's chunk, or removes the chunk for version 0. */
+        REPAIR,
+        /** {@code (chunk,version)} sets the version of a chunk. */
+        SET_VERSION,
+        /** {@code (change,address,port,id)} changes the list of chunkservers. */
+        CHUNKSERVER
     }
 
     /** The effect on directory entries and inode numbers (filesystem.c). */

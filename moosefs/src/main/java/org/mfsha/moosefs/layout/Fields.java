@@ -125,6 +125,15 @@ public final class Fields {
         return value;
     }
 
+    /** Reads a number of 8 bytes without adding it to the record. */
+    long skipLong() throws IOException {
+        int start = length;
+        long value = readNumber("", Long.BYTES);
+        length = start;
+        count--;
+        return value;
+    }
+
     /** Reads a number that is part of the record's key. */
     long key(String name, int width) throws IOException {
         long value = readNumber(name, width);

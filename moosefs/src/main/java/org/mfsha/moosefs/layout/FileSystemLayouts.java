@@ -48,7 +48,16 @@ final class FileSystemLayouts {
         return Layout.UNTIL_END_MARKER;
     }
 
+    /** Reads the chunk ids that end the record of a file. */
+    interface ChunkTableParser {
+        void read(Fields in) throws IOException;
+    }
+
     private static boolean node(Fields in) throws IOException {
+        return node(in, file -> file.raw("chunks", 8 * file.value("number of chunks")));
+    }
+
+    static boolean node(Fields in, ChunkTableParser chunks) throws IOException {
         int type = (int) in.number("type", 1);
         if (type == 0) {
             return false;
@@ -70,7 +79,8 @@ final class FileSystemLayouts {
             case SYMLINK -> in.text("target", in.number("length", 4));
             case FILE, TRASH, SUSTAINED -> {
                 in.number("length", 8);
-                in.raw("chunks", 8 * in.number("number of chunks", 4));
+                in.number("number of chunks", 4);
+                chunks.read(in);
             }
             default -> throw new MetadataException("metadata file contains an inode of unknown type " + type);
         }

@@ -34,6 +34,7 @@ final class Messages {
     static final int OK = 0;
     static final int EEXIST = 5;
     static final int NOSPACE = 21;
+    static final int EIO = 22;
     static final int EINTR = 46;
 
     /** WRITE_CHUNK flag: the sender already holds the chunk's lock, so the master does not test it. */
@@ -216,7 +217,7 @@ final class Messages {
 
     /** Returns whether the reply is EPERM, IO or EROFS, with which the master refuses a session that may not write. */
     static boolean isWriteForbidden(Packet reply) {
-        return status(reply) == 1 || status(reply) == 22 || status(reply) == 33;
+        return status(reply) == 1 || status(reply) == EIO || status(reply) == 33;
     }
 
     /**

@@ -3,12 +3,14 @@ package org.mfsha.moosefs.recovery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
@@ -17,7 +19,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected, and {@link ResentRequests} the requests that fail. Everything else passes unchanged. A delayed request
+ * corrected, and {@link ResentRequests} and {@link RolledBackWrites} the requests that fail. Everything else passes unchanged. A delayed request
  * never delays another one. Each request gets exactly one reply, and is repeated only after the master has refused it,
  * or by {@link SnapshotReads}.
  *
@@ -32,6 +34,7 @@ public final class RecoveryPolicy {
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
+    private final RolledBackWrites rolledBack;
     private final ResentCreates resentCreates;
     private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
@@ -62,6 +65,7 @@ public final class RecoveryPolicy {
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
+        this.rolledBack = new RolledBackWrites(inherited, now);
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, now);
@@ -71,6 +75,11 @@ public final class RecoveryPolicy {
     public void reservationsCarriedOver(Set<Long> ofSessions) {
         scheduler.reservationsCarriedOver(ofSessions);
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
+    }
+
+    /** Records the chunks that the takeover has removed from their files, so that writes to them fail. */
+    public void chunksRolledBack(List<ChunkResolution.RolledBack> chunks) {
+        chunks.forEach(rolledBack::add);
     }
 
     /** Records that the previous master sent the replies to all changes in the changelog before it stopped. */
@@ -125,7 +134,8 @@ public final class RecoveryPolicy {
                 client.endpoint.toMaster(packet);
             }
         } else if (!client.isHandedOver()) {
-            Optional<Packet> refusal = resent.refusal(client, packet, now);
+            Optional<Packet> refusal =
+                    resent.refusal(client, packet, now).or(() -> rolledBack.refusal(client.session(), packet));
             if (refusal.isPresent()) {
                 client.endpoint.toClient(refusal.get());
                 return;
@@ -255,6 +265,7 @@ public final class RecoveryPolicy {
     private boolean awaitsClients(long now) {
         return !inheritedLocks.isEmpty()
                 || !bufferedWrites.isEmpty()
+                || rolledBack.awaited(now).findAny().isPresent()
                 || scheduler.delaysWriteEnd()
                 // After the handover, a successor would not learn how long this write sleeps if it fails again.
                 || clients.stream().anyMatch(RecoveryPolicy::hasResentWrite)
@@ -311,6 +322,7 @@ public final class RecoveryPolicy {
                         resentWrites,
                         inheritedLocks.describe(now),
                         bufferedWrites.describe(),
+                        rolledBack.awaited(now),
                         chunkRepair.describe())
                 .flatMap(events -> events);
     }

@@ -3,9 +3,11 @@ package org.mfsha.moosefs.takeover;
 import static org.mfsha.moosefs.files.ChangelogOperation.CHUNKADD;
 import static org.mfsha.moosefs.files.ChangelogOperation.CREATE;
 import static org.mfsha.moosefs.files.ChangelogOperation.NEXTCHUNKID;
+import static org.mfsha.moosefs.files.ChangelogOperation.ROLLBACK;
 import static org.mfsha.moosefs.files.ChangelogOperation.SESCONNECTED;
 import static org.mfsha.moosefs.files.ChangelogOperation.SESDISCONNECTED;
 import static org.mfsha.moosefs.files.ChangelogOperation.SESSION;
+import static org.mfsha.moosefs.files.ChangelogOperation.SETVERSION;
 import static org.mfsha.moosefs.files.ChangelogOperation.SNAPSHOT;
 import static org.mfsha.moosefs.files.ChangelogOperation.UNLINK;
 import static org.mfsha.moosefs.files.ChangelogOperation.UNLOCK;
@@ -24,7 +26,7 @@ import org.mfsha.moosefs.files.ChangelogOperation;
  */
 public final class Bookkeeping {
     private static final Set<String> OPERATIONS =
-            names(SESCONNECTED, SESDISCONNECTED, SESSION, UNLOCK, CHUNKADD, NEXTCHUNKID);
+            names(SESCONNECTED, SESDISCONNECTED, SESSION, UNLOCK, ROLLBACK, SETVERSION, CHUNKADD, NEXTCHUNKID);
 
     private static final Set<String> RESERVATION_OPERATIONS = names(CREATE, SNAPSHOT, UNLINK);
     private static final Pattern RESERVATION_DIRECTORY =

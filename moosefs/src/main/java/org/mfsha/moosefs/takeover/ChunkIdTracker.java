@@ -76,7 +76,7 @@ final class ChunkIdTracker implements Tracker {
             case WRITE, TRUNCATE -> entry.numericResult() + 1;
             case ADD -> entry.number(0) + 1;
             case SKIP_IDS -> entry.number(0);
-            case NONE, UNLOCK, ROLL_BACK, DELETE, SHARE, DETACH, SET_LENGTH, REPAIR -> 0;
+            case NONE, UNLOCK, ROLL_BACK, DELETE, SHARE, DETACH, SET_LENGTH, REPAIR, SET_VERSION, CHUNKSERVER -> 0;
         };
     }
 

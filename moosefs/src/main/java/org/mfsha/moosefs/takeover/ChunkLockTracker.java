@@ -91,8 +91,11 @@ final class ChunkLockTracker implements Tracker {
      *
      * @param nowSeconds the current time in seconds since 1970. Locks that have expired by then, which includes most
      *     locks in a MooseFS 4 checkpoint, are ignored, as are those set by CHUNKADD
+     * @param operations also receives the chunks, so that the large section is read only once
      */
-    static ChunkLockTracker from(MetadataFile checkpoint, long nowSeconds, TolerantReader reader) throws IOException {
+    static ChunkLockTracker from(
+            MetadataFile checkpoint, long nowSeconds, TolerantReader reader, ChunkOperationTracker operations)
+            throws IOException {
         ChunkLockTracker tracker = new ChunkLockTracker();
         boolean openFilesRead = reader.read(
                 checkpoint, "OPEN", record -> tracker.open(record.value("session"), record.value("open inode")));
@@ -102,13 +105,16 @@ final class ChunkLockTracker implements Tracker {
         }
         boolean chunksRead = reader.read(checkpoint, "CHNK", record -> {
             long lockedUntil = record.value("locked until");
-            if (lockedUntil >= nowSeconds && lockedUntil < nowSeconds + FAR_FUTURE_SECONDS) {
+            boolean locked = lockedUntil >= nowSeconds && lockedUntil < nowSeconds + FAR_FUTURE_SECONDS;
+            operations.load(record, locked);
+            if (locked) {
                 long chunkId = record.value("chunk");
                 tracker.add(new ChunkLock(chunkId, ChunkLock.Cause.UNKNOWN, 0, 0, lockedUntil));
             }
         });
         if (!chunksRead) {
             tracker.locks.clear();
+            operations.forgetOperations();
         }
         return tracker;
     }
@@ -136,7 +142,7 @@ final class ChunkLockTracker implements Tracker {
                 }
             }
             case REPAIR -> onLengthChanged(entry.number(0), 0);
-            case NONE, ADD, SKIP_IDS, DETACH -> {}
+            case NONE, ADD, SKIP_IDS, DETACH, SET_VERSION, CHUNKSERVER -> {}
         }
         switch (entry.operation().onOpenFiles()) {
             case OPEN -> open(entry.number(0), entry.number(1));

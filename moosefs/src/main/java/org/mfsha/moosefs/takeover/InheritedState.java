@@ -20,7 +20,7 @@ public final class InheritedState {
      * @param inode the file; 0 if it is not known for certain
      * @param index the chunk's position in the file, counted from 0
      * @param shared whether the chunk may belong to a snapshot as well, or no longer to this file
-     * @param empty whether this write created the chunk, without data
+     * @param empty whether this write created the chunk without data, and no chunkserver has confirmed it
      * @param previousLength the length in bytes to which the preceding write to the chunk extended the file; 0 if it
      *     did not, or is unknown
      * @param writerTimeout from the takeover until the writer has certainly stopped

@@ -168,7 +168,17 @@ public final class ReplayFilter {
                 return chunks.isEmpty()
                         || !chunks.isAbsent(ParsedEntry.parse(line).number(0));
             }
-            case NONE, WRITE, TRUNCATE, ROLL_BACK, DELETE, SHARE, DETACH, SET_LENGTH, REPAIR -> {}
+            case NONE,
+                    WRITE,
+                    TRUNCATE,
+                    ROLL_BACK,
+                    DELETE,
+                    SHARE,
+                    DETACH,
+                    SET_LENGTH,
+                    REPAIR,
+                    SET_VERSION,
+                    CHUNKSERVER -> {}
         }
         return true;
     }

@@ -32,6 +32,9 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
  * session may have missed the grant and would wait for its own lock. Only chunks whose last entry locked them are
  * unlocked, because an unknown chunk would abort the replay.
  *
+ * <p>Chunks: {@code ROLLBACK} and {@code SETVERSION} undo the operations that the previous master logged, but whose
+ * commands reached no chunkserver ({@link ChunkOperationCheck}).
+ *
  * <p>Ids: the entries reserve the chunk ids ({@link ChunkIdTracker}), inode numbers ({@link FreeInodeTracker}) and
  * session ids ({@link MountTracker}) that the previous master may have assigned in lost entries.
  *
@@ -54,7 +57,8 @@ public final class TakeoverEntries implements AutoCloseable {
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
     private final ChunkIdTracker nextChunkId;
-    private final EmptyChunkTracker emptyChunks;
+    private final ChunkOperationTracker operations;
+    private final ChunkserverTracker chunkservers;
     private final MountTracker mounts;
     private final FreeInodeTracker freeInodes;
     private final RealSizeTracker realSizes;
@@ -64,17 +68,29 @@ public final class TakeoverEntries implements AutoCloseable {
     private final TolerantReader reader = new TolerantReader();
     private long nextVersion;
     private long lastSeconds;
+    private ChunkResolution resolution = ChunkResolution.NONE;
 
-    private TakeoverEntries(MetadataFile checkpoint, long nowSeconds) throws IOException {
+    private TakeoverEntries(MetadataFile checkpoint, long nowSeconds, ChunkVersions versions) throws IOException {
         this.sessions = SessionTracker.from(checkpoint, reader);
-        this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader);
         this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
+        // Must see an entry before nextChunkId.
+        this.operations = new ChunkOperationTracker(nextChunkId::isUnassigned, versions);
+        this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader, operations);
+        this.chunkservers = ChunkserverTracker.from(checkpoint, reader);
         this.mounts = MountTracker.from(checkpoint, reader);
         this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
         this.realSizes = RealSizeTracker.from(checkpoint, reader);
-        this.emptyChunks = new EmptyChunkTracker(nextChunkId::isUnassigned); // Must see an entry before nextChunkId.
-        this.trackers =
-                List.of(sessions, locks, emptyChunks, nextChunkId, mounts, freeInodes, realSizes, creations, changes);
+        this.trackers = List.of(
+                sessions,
+                locks,
+                operations,
+                nextChunkId,
+                chunkservers,
+                mounts,
+                freeInodes,
+                realSizes,
+                creations,
+                changes);
         this.nextVersion = checkpoint.version();
     }
 
@@ -94,12 +110,18 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
-     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, NODE, FREE, SCLA and QUOT.
+     * Creates an instance from a checkpoint. Reads the sections SESS, OPEN, CHNK, CSDB, NODE, FREE, SCLA and QUOT.
      *
      * @param nowSeconds the current time in seconds since 1970
      */
     public static TakeoverEntries from(MetadataFile checkpoint, long nowSeconds) throws IOException {
-        return new TakeoverEntries(checkpoint, nowSeconds);
+        var versions = new ChunkVersions();
+        try {
+            return new TakeoverEntries(checkpoint, nowSeconds, versions);
+        } catch (IOException | RuntimeException e) {
+            versions.close();
+            throw e;
+        }
     }
 
     /**
@@ -113,6 +135,7 @@ public final class TakeoverEntries implements AutoCloseable {
                     "expected changelog entry " + nextVersion + " but got entry " + entry.version());
         }
         nextVersion++;
+        resolution = ChunkResolution.NONE;
         lastSeconds = Math.max(lastSeconds, entry.seconds().orElse(0));
         if (entry.operation().isEmpty() || !applyToTrackers(entry)) {
             reader.recordUnrecognized(entry);
@@ -191,6 +214,7 @@ public final class TakeoverEntries implements AutoCloseable {
     @Override
     public void close() {
         freeInodes.close();
+        operations.close();
     }
 
     /** Returns the version that the next accepted entry must have. */
@@ -199,8 +223,36 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
+     * Starts the check of the chunk operations that are unfinished at the end of the changelog. It is valid until the
+     * next entry is accepted.
+     *
+     * @param lost the entries of the previous master that this changelog lacks
+     * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
+     * @param proxied whether the recovery proxy will handle the clients' requests
+     */
+    public ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost, boolean proxied) {
+        List<ChunkOperation> unfinished = operations.operations();
+        Set<Long> open = unfinished.stream()
+                .map(ChunkOperation::inode)
+                .filter(inode -> locks.hasAllOpenFiles() && locks.sessionsHolding(inode) > 0)
+                .collect(Collectors.toSet());
+        boolean canFailWrites = proxied && !lost.mayHaveReachedClients();
+        return new ChunkOperationCheck(
+                unfinished,
+                chunkservers.endpoints(),
+                lostHost,
+                new ChunkOperationCheck.LogEnd(
+                        nextVersion, lastSeconds, operations.lastGapVersion(), canFailWrites, open::contains));
+    }
+
+    /** Includes the result of {@link #checkChunkOperations} in each {@link #plan}, until the next entry is accepted. */
+    public void resolved(ChunkResolution result) {
+        resolution = result;
+    }
+
+    /**
      * Returns the entries to append for a takeover at the given time. Their timestamps are not earlier than that of the
-     * last entry, except for {@code UNLOCK}, whose timestamp mfsmaster compares with this host's clock.
+     * last entry, except for those of chunks, whose timestamps mfsmaster compares with this host's clock.
      *
      * @param version the version of the first entry to append; must equal {@link #nextVersion}
      * @param nowSeconds the current time in seconds since 1970
@@ -218,8 +270,13 @@ public final class TakeoverEntries implements AutoCloseable {
                 .filter(id -> sessions.disconnectedSince(id, lastSeconds).isEmpty())
                 .forEach(id -> texts.add(seconds + "|" + SESDISCONNECTED.format(id)));
         locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|" + UNLOCK.format(chunkId)));
+        resolution.entries().forEach(entry -> texts.add(nowSeconds + "|" + entry));
+        Set<Long> rolledBack = rolledBackChunks();
         List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
+            if (rolledBack.contains(lock.chunkId())) {
+                continue;
+            }
             boolean unlock = switch (lock.cause()) {
                 case TRUNCATE -> true;
                 case WRITE -> locks.hasAllOpenFiles() && locks.sessionsHolding(lock.inode()) <= (proxied ? 0 : 1);
@@ -247,6 +304,12 @@ public final class TakeoverEntries implements AutoCloseable {
         return new Plan(entries, inherited(writes, seconds), safe);
     }
 
+    private Set<Long> rolledBackChunks() {
+        return resolution.rolledBack().stream()
+                .map(rolledBack -> rolledBack.operation().chunk())
+                .collect(Collectors.toSet());
+    }
+
     private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
         // The age is measured on the previous master's clock, which may differ from this host's.
         long ageSeconds = Math.max(0, lastSeconds - (lock.lockedUntilSeconds() - ChunkLockTracker.LOCK_SECONDS));
@@ -255,7 +318,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 lock.cause() == ChunkLock.Cause.UNKNOWN ? 0 : lock.inode(),
                 lock.index(),
                 lock.cause() != ChunkLock.Cause.WRITE,
-                emptyChunks.isEmpty(lock.chunkId()),
+                resolution.emptyChunks().contains(lock.chunkId()),
                 locks.previousLength(lock),
                 Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
                 Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
@@ -263,7 +326,9 @@ public final class TakeoverEntries implements AutoCloseable {
 
     private InheritedState inherited(List<OpenWrite> writes, long nowSeconds) {
         OpenInodes open = locks.openInodes();
-        List<InheritedState.RecentWrite> recent = locks.recentWrites(lastSeconds);
+        List<InheritedState.RecentWrite> recent = new ArrayList<>(locks.recentWrites(lastSeconds));
+        Set<Long> rolledBack = rolledBackChunks();
+        recent.removeIf(write -> rolledBack.contains(write.chunkId()));
         boolean exact = locks.hasAllOpenFiles();
         Set<Long> awaited = Stream.concat(open.sessions().stream(), exact ? Stream.of() : sessions.existing().stream())
                 .filter(id ->

@@ -8,10 +8,12 @@ package org.mfsha.moosefs.wire;
  * @param registeredCopies copies that chunkservers have registered, up to each chunk's goal
  * @param expectedCopies the sum of the goals
  * @param endangeredChunks chunks that should have several copies and have one
+ * @param missingChunks chunks without a valid copy
  * @param registering whether a chunkserver is registering chunks, or did so in the last seconds: up to two with MooseFS
  *     4, up to five before (matocsserv.c and chunks.c, NEWCHUNKDELAY)
  */
-public record ChunkProgress(long registeredCopies, long expectedCopies, long endangeredChunks, boolean registering) {
+public record ChunkProgress(
+        long registeredCopies, long expectedCopies, long endangeredChunks, long missingChunks, boolean registering) {
     /** The matrix has a row for each goal and a column for each number of copies, both from 0 to 10. */
     private static final int MATRIX_SIZE = 11;
 
@@ -24,15 +26,17 @@ public record ChunkProgress(long registeredCopies, long expectedCopies, long end
         long registered = 0;
         long expected = 0;
         long endangered = 0;
+        long missing = 0;
         for (int goal = 1; goal < MATRIX_SIZE; goal++) {
             for (int copies = 0; copies < MATRIX_SIZE; copies++) {
                 long chunks = in.u32();
                 registered += chunks * Math.min(copies, goal);
                 expected += chunks * goal;
                 endangered += copies == 1 && goal > 1 ? chunks : 0;
+                missing += copies == 0 ? chunks : 0;
             }
         }
         // More tables follow: one in 3.0.117, seven in 4.59.2.
-        return new ChunkProgress(registered, expected, endangered, registering);
+        return new ChunkProgress(registered, expected, endangered, missing, registering);
     }
 }

@@ -4,25 +4,41 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Asks a chunkserver whether it has a chunk, as a client would. Not thread-safe.
  *
- * <p>The request is a read of a version that no chunk has, so no data is read (mainserv.c, mainserv_read). Unlike
- * ANTOCS_GET_CHUNK_BLOCKS, a read enters the same queue as deletions, and cannot overtake one (bgjobs.c, 3.0.117 and
- * 4.59.2).
+ * <p>The request is a read of the chunk's last byte, which needs the disk only if the chunk has the requested version
+ * (mainserv.c, mainserv_read). Unlike ANTOCS_GET_CHUNK_BLOCKS, a read enters the same queue as deletions, and cannot
+ * overtake one (bgjobs.c, 3.0.117 and 4.59.2).
  */
 public final class ChunkserverProbe implements AutoCloseable {
     /** CLTOCS_READ: {@code chunk:64 version:32 offset:32 size:32}. */
     private static final int READ = 200;
 
+    /** CSTOCL_READ_DATA, which precedes the status of a successful read. */
+    private static final int READ_DATA = 202;
+
     /** CSTOCL_READ_STATUS: {@code chunk:64 status:8}. */
     private static final int READ_STATUS = 201;
 
     private static final int IMPOSSIBLE_VERSION = -1;
+    private static final int OK = 0;
     private static final int NO_CHUNK = 13;
     private static final int WRONG_VERSION = 19;
-    private static final int MAX_PAYLOAD_BYTES = 64;
+
+    /** CLTOCS_HDD_LIST. The reply has {@code size:16 path flags:8 error:96 used:64 total:64 ...} for each disk. */
+    private static final int DISK_LIST = 600;
+
+    private static final int DISK_DAMAGED = 2;
+    private static final int DISK_SCANNING = 4;
+    private static final int MAX_PAYLOAD_BYTES = 1 << 20;
+
+    /** The highest byte of the ids of the first two parts, with four and with eight data parts (chunks.c, 4.59.2). */
+    private static final List<Long> FIRST_PARTS = List.of(0x10L, 0x11L, 0x20L, 0x21L);
+
+    private static final int PART_SHIFT = 56;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     /** A chunkserver waits 10 s for a chunk that is in use (hddspacemgr.c, LOCKED_CHUNK_WAIT_USECS). */
@@ -33,6 +49,10 @@ public final class ChunkserverProbe implements AutoCloseable {
     /** A chunkserver's reply. */
     public enum Presence {
         PRESENT,
+        /** Only {@link #findResult}: the chunk has the version that it had before the command. */
+        HAS_PREVIOUS_VERSION,
+        /** Only {@link #findResult}: the chunk has neither that version nor the next one. */
+        HAS_OTHER_VERSION,
         ABSENT,
         /** The chunk stayed in use, or the chunkserver is overloaded. */
         UNKNOWN
@@ -53,18 +73,74 @@ public final class ChunkserverProbe implements AutoCloseable {
      * @throws IOException after a timeout or an invalid reply; the caller must then close this probe
      */
     public Presence find(long chunk) throws IOException {
-        var request = ByteBuffer.allocate(20).putLong(chunk).putInt(IMPOSSIBLE_VERSION);
-        channel.send(new Packet(READ, request.putInt(0).putInt(1).array()));
-        ByteBuffer reply =
-                ByteBuffer.wrap(channel.expect(READ_STATUS, REPLY_TIMEOUT).payload());
+        return presence(read(chunk, IMPOSSIBLE_VERSION));
+    }
+
+    private static Presence presence(int status) {
+        return switch (status) {
+            case NO_CHUNK -> Presence.ABSENT;
+            case OK, WRONG_VERSION -> Presence.PRESENT;
+            default -> Presence.UNKNOWN;
+        };
+    }
+
+    /**
+     * Asks for the result of a command that creates a chunk or increases its version. A chunk also counts as present
+     * if it has been converted to erasure-coded parts. Two parts are requested, because one may be missing.
+     *
+     * @param previousVersion the version before the command; 0 if the command creates the chunk
+     * @throws IOException as for {@link #find}
+     */
+    public Presence findResult(long chunk, long previousVersion) throws IOException {
+        int status = read(chunk, previousVersion == 0 ? IMPOSSIBLE_VERSION : (int) previousVersion + 1);
+        if (status == WRONG_VERSION && previousVersion != 0) {
+            return switch (read(chunk, (int) previousVersion)) {
+                case OK -> Presence.HAS_PREVIOUS_VERSION;
+                case WRONG_VERSION -> Presence.HAS_OTHER_VERSION;
+                default -> Presence.UNKNOWN;
+            };
+        }
+        Presence presence = presence(status);
+        for (int i = 0; i < FIRST_PARTS.size() && presence == Presence.ABSENT; i++) {
+            presence = find((FIRST_PARTS.get(i) << PART_SHIFT) | chunk);
+        }
+        return presence;
+    }
+
+    private int read(long chunk, int version) throws IOException {
+        var request = ByteBuffer.allocate(20).putLong(chunk).putInt(version);
+        channel.send(new Packet(
+                READ,
+                request.putInt((int) MooseConstants.CHUNK_BYTES - 1).putInt(1).array()));
+        ByteBuffer reply = ByteBuffer.wrap(
+                channel.expect(READ_STATUS, READ_DATA, REPLY_TIMEOUT).payload());
         if (reply.limit() != Long.BYTES + 1 || reply.getLong() != chunk) {
             throw new ProtocolException("the read status from " + channel.peer() + " is not for chunk " + chunk);
         }
-        return switch (reply.get()) {
-            case NO_CHUNK -> Presence.ABSENT;
-            case WRONG_VERSION -> Presence.PRESENT;
-            default -> Presence.UNKNOWN;
-        };
+        return reply.get();
+    }
+
+    /**
+     * Returns whether the chunkserver has yet to scan a disk, so that it denies having chunks that it has. Unlike a
+     * read, this request does not wait for the disks (hddspacemgr.c, hdd_diskinfo_data).
+     *
+     * @throws IOException as for {@link #find}
+     */
+    public boolean isScanning() throws IOException {
+        channel.send(Packet.empty(DISK_LIST));
+        var in = new PayloadReader("disk list from " + channel.peer(), channel.expect(DISK_LIST + 1, REPLY_TIMEOUT));
+        boolean scanning = false;
+        while (in.remaining() > 0) {
+            int entryBytes = in.u16();
+            int followingBytes = in.remaining() - entryBytes;
+            in.skip(in.u8());
+            int flags = in.u8();
+            in.skip(12 + Long.BYTES);
+            long totalBytes = in.i64(); // 0 until the scan has ended, also before it has started
+            scanning |= (flags & DISK_SCANNING) != 0 || (totalBytes == 0 && (flags & DISK_DAMAGED) == 0);
+            in.skip(Math.max(0, in.remaining() - followingBytes));
+        }
+        return scanning;
     }
 
     @Override

@@ -141,6 +141,11 @@ public final class PacketChannel implements AutoCloseable {
      * @throws SocketTimeoutException if no such packet arrived within {@code timeout}
      */
     public Packet expect(int expectedType, Duration timeout) throws IOException {
+        return expect(expectedType, Packet.NOP, timeout);
+    }
+
+    /** Like {@link #expect(int, Duration)}, but also skips the packets of a further type. */
+    Packet expect(int expectedType, int skippedType, Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
             Duration remaining = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
@@ -150,7 +155,7 @@ public final class PacketChannel implements AutoCloseable {
             if (packet.type() == expectedType) {
                 return packet;
             }
-            if (packet.type() != Packet.NOP) {
+            if (packet.type() != Packet.NOP && packet.type() != skippedType) {
                 throw new ProtocolException(
                         "expected packet type " + expectedType + " from " + peer() + " but got " + packet);
             }

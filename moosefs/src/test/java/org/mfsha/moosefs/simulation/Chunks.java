@@ -14,13 +14,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.simulation.Chunkserver.Copy;
 import org.mfsha.moosefs.wire.ChunkProgress;
 
 /** What one mfsmaster knows about the copies of its chunks, and its commands to chunkservers (chunks.c). */
 final class Chunks {
-    static final int GOAL = 2;
-
     /** The unlogged state of a chunk. */
     private static final class State {
         /** The version of each registered copy. */
@@ -41,8 +40,10 @@ final class Chunks {
     private final Events events;
     private final Master master;
     private final Metadata metadata;
+    private final int goal;
     private final Map<Long, State> states = new TreeMap<>();
     private final Map<Chunkserver, Link> links = new LinkedHashMap<>();
+    private final Set<Chunkserver> cutOff = new LinkedHashSet<>();
     private long spaceKnownAt = Long.MAX_VALUE;
     private boolean replicating;
 
@@ -51,6 +52,7 @@ final class Chunks {
         this.events = simulation.events;
         this.master = master;
         this.metadata = master.metadata;
+        this.goal = simulation.settings.goal();
     }
 
     private State state(long id) {
@@ -88,10 +90,20 @@ final class Chunks {
     private void send(Chunkserver server, Runnable action) {
         Link link = links.get(server);
         server.send(() -> {
-            if (master.isAlive() && link != null && link.equals(links.get(server))) {
+            if (isOpen(server, link)) {
                 action.run();
             }
         });
+    }
+
+    private boolean isOpen(Chunkserver server, @Nullable Link link) {
+        return master.isAlive() && !cutOff.contains(server) && link != null && link.equals(links.get(server));
+    }
+
+    /** Loses all further commands to the chunkserver, and their results. Mounts and other nodes still reach it. */
+    void cutOff(Chunkserver server) {
+        events.trace(0, () -> "mfsmaster can no longer reach " + server);
+        cutOff.add(server);
     }
 
     void disconnect(Chunkserver server) {
@@ -120,10 +132,6 @@ final class Chunks {
         return !state(id).busy.isEmpty();
     }
 
-    boolean hasCommandsInFlight() {
-        return states.values().stream().anyMatch(state -> !state.busy.isEmpty());
-    }
-
     boolean needsNewVersion(long id) {
         return state(id).needsNewVersion;
     }
@@ -145,7 +153,7 @@ final class Chunks {
 
     /** Returns where a new chunk is created (chunk_creation_servers). */
     List<Chunkserver> creationServers() {
-        return events.shuffled(List.copyOf(links.keySet())).subList(0, Math.min(GOAL, links.size()));
+        return events.shuffled(List.copyOf(links.keySet())).subList(0, Math.min(goal, links.size()));
     }
 
     /** MATOCS_REGISTER_FIRST, which MooseFS 3 lacks. */
@@ -161,7 +169,7 @@ final class Chunks {
             return Wire.CHUNKBUSY;
         }
         int valid = validCopies(id).size();
-        if (valid < GOAL && isRegistering()) {
+        if (valid < goal && isRegistering()) {
             registerFirst(id);
             return Wire.EAGAIN;
         }
@@ -170,7 +178,7 @@ final class Chunks {
                     ? Wire.CHUNKLOST
                     : Wire.CSNOTPRESENT;
         }
-        if (simulation.settings.major() == 4 && valid < Math.min(GOAL, links.size())) {
+        if (simulation.settings.major() == 4 && valid < Math.min(goal, links.size())) {
             return replicate(id) ? Wire.CHUNKBUSY : Wire.EAGAIN;
         }
         return Wire.OK;
@@ -179,8 +187,8 @@ final class Chunks {
     /** Returns whether an unlock queues the chunk for repair instead of waking its waiters (chunk_unlock). */
     boolean isQueuedForRepair(long id) {
         return isRegistering()
-                ? simulation.settings.major() == 4 || validCopies(id).size() < GOAL
-                : validCopies(id).size() < Math.min(GOAL, links.size());
+                ? simulation.settings.major() == 4 || validCopies(id).size() < goal
+                : validCopies(id).size() < Math.min(goal, links.size());
     }
 
     /**
@@ -200,7 +208,7 @@ final class Chunks {
                 boolean succeeded = command.test(server);
                 Link link = links.get(server);
                 events.after(events.between(0, 3 * MILLI), () -> {
-                    if (master.isAlive() && link != null && link.equals(links.get(server))) {
+                    if (isOpen(server, link)) {
                         finish(id, server, succeeded);
                     }
                 });
@@ -239,7 +247,7 @@ final class Chunks {
     /** Starts to replace a missing or outdated copy, if that is possible. */
     boolean replicate(long id) {
         List<Chunkserver> valid = validCopies(id);
-        if (!replicating || valid.isEmpty() || valid.size() >= GOAL || master.isLocked(id) || isBusy(id)) {
+        if (!replicating || valid.isEmpty() || valid.size() >= goal || master.isLocked(id) || isBusy(id)) {
             return false;
         }
         List<Chunkserver> targets = links.keySet().stream()
@@ -293,7 +301,7 @@ final class Chunks {
         metadata.chunks.forEach((id, chunk) -> {
             int best = bestVersion(id);
             if (validCopies(id).isEmpty()
-                    && copies(id).size() >= GOAL
+                    && copies(id).size() >= goal
                     && best > 0
                     && Math.abs(best - chunk.version) == 1
                     && !master.isLocked(id)) {
@@ -317,10 +325,10 @@ final class Chunks {
         long registered = 0;
         for (var chunk : metadata.chunks.entrySet()) {
             if (chunk.getValue().files > 0) {
-                expected += GOAL;
-                registered += Math.min(GOAL, validCopies(chunk.getKey()).size());
+                expected += goal;
+                registered += Math.min(goal, validCopies(chunk.getKey()).size());
             }
         }
-        return new ChunkProgress(registered, expected, 0, isRegistering());
+        return new ChunkProgress(registered, expected, 0, 0, isRegistering());
     }
 }

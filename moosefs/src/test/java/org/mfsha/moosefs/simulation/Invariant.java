@@ -10,7 +10,11 @@ enum Invariant {
     NO_STALE_READ,
     /** A chunk with confirmed data is neither erased nor set back to an outdated copy. */
     NO_ERASED_CHUNK,
-    /** A new chunk gets two copies while two chunkservers are running. */
+    /** A takeover leaves no file or snapshot with a chunk that exists nowhere, unless it reports that chunk. */
+    CHUNKS_EXIST,
+    /** A takeover that reaches all chunkservers leaves no chunk with a version that is later than that of its copies. */
+    VERSIONS_EXIST,
+    /** A new chunk gets all its copies while enough chunkservers are running. */
     TWO_COPIES,
     /** Each part of a snapshot reads the same every time. */
     SNAPSHOTS_DO_NOT_CHANGE,

@@ -13,6 +13,7 @@ import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.Client;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -73,6 +74,10 @@ final class Leader {
                 now);
         poll();
         tick();
+    }
+
+    void chunksRolledBack(List<ChunkResolution.RolledBack> chunks) {
+        policy.chunksRolledBack(chunks);
     }
 
     /** Puts the proxy into a new connection, unless mfsmaster has the client port. */

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 
 /**
  * Records the results of applications, and checks each {@link Invariant} against them. It uses nothing of the policy
@@ -83,6 +84,7 @@ final class Ledger {
     private final Set<Cell> overwritten = new HashSet<>();
     private final Set<Cell> torn = new HashSet<>();
     private final Set<Long> reportedInodes = new HashSet<>();
+    private final Set<Long> reportedChunks = new HashSet<>();
     private final Set<Long> reportedSessions = new HashSet<>();
     private final Map<Integer, Long> releasedAt = new HashMap<>();
     private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
@@ -123,6 +125,22 @@ final class Ledger {
     void reported(AppendRisks risks) {
         reportedInodes.addAll(risks.inodes());
         reportedSessions.addAll(risks.absentSessions());
+    }
+
+    /**
+     * Records an operation that a takeover could not verify. The report excuses a missing chunk only for a reason.
+     *
+     * @param anySilent whether a chunkserver did not answer
+     * @param canRollBack whether another one did, and the changelog has all acknowledged entries
+     */
+    void reported(ChunkResolution.Unverified unverified, boolean anySilent, boolean canRollBack) {
+        simulation.count("unverified chunk operations");
+        events.trace(0, () -> "unverified: " + unverified);
+        long chunk = unverified.operation().chunk();
+        if (anySilent && !(canRollBack && duplicates.contains(chunk))) {
+            reportedChunks.add(chunk);
+        }
+        expectErrors();
     }
 
     private List<Change> history(int inode, int cell) {
@@ -273,8 +291,25 @@ final class Ledger {
             if (!copies(id, version).isEmpty() && !copies(id, version + 1).isEmpty()) {
                 splitVersions.add(inode);
             }
-            if (duplicates.contains(id) && copies(id, 0).isEmpty()) {
-                exempt(inode, "no chunkserver executed a logged duplication");
+            int source = snapshotSources.getOrDefault(inode, inode);
+            if (copies(id, 0).isEmpty() && reportedChunks.contains(id)) {
+                if (duplicates.contains(id)) {
+                    exempt(source, "a lost duplication could not be verified");
+                }
+            } else {
+                require(
+                        !copies(id, 0).isEmpty(),
+                        Invariant.CHUNKS_EXIST,
+                        source,
+                        () -> "chunk " + id + " of inode " + inode + " is on no chunkserver");
+                require(
+                        simulation.hasChunkserverFailed()
+                                || simulation.hasLostEntries()
+                                || reportedChunks.contains(id)
+                                || !copies(id, version).isEmpty(),
+                        Invariant.VERSIONS_EXIST,
+                        source,
+                        () -> "no chunkserver has version " + version + " of chunk " + id + " of inode " + inode);
             }
         }));
     }
@@ -365,7 +400,7 @@ final class Ledger {
                 .filter(server -> server.failedAt > simulation.master().startedAt)
                 .count();
         require(
-                copies >= Math.min(running, Chunks.GOAL - failedSinceTakeover),
+                copies >= Math.min(running, simulation.settings.goal() - failedSinceTakeover),
                 Invariant.TWO_COPIES,
                 inode,
                 () -> "a chunk of inode " + inode + " is created with " + copies + " copy");

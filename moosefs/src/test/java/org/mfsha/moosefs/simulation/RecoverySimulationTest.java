@@ -21,7 +21,14 @@ final class RecoverySimulationTest {
         });
 
         assertThat(simulate.counters)
-                .containsKeys("switchovers", "snapshots", "truncations", "chunks repaired or erased");
+                .containsKeys(
+                        "switchovers",
+                        "snapshots",
+                        "truncations",
+                        "chunks repaired or erased",
+                        "takeover entries ROLLBACK",
+                        "takeover entries SETVERSION",
+                        "restores");
         long exempt = simulate.counters.entrySet().stream()
                 .filter(counter -> counter.getKey().startsWith("files exempt"))
                 .mapToLong(counter -> counter.getValue())
@@ -31,7 +38,15 @@ final class RecoverySimulationTest {
 
     /** Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. */
     @ParameterizedTest
-    @EnumSource(names = {"APPENDS_SURVIVE", "NO_STALE_READ", "NO_ERASED_CHUNK", "TWO_COPIES"})
+    @EnumSource(
+            names = {
+                "APPENDS_SURVIVE",
+                "NO_STALE_READ",
+                "NO_ERASED_CHUNK",
+                "TWO_COPIES",
+                "CHUNKS_EXIST",
+                "VERSIONS_EXIST"
+            })
     void plainMooseFsViolates(Invariant invariant) {
         assertThat(LongStream.range(0, SEEDS)
                         .anyMatch(seed -> new Simulation(seed, false, Set.of(invariant), false)

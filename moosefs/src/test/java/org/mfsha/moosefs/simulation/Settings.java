@@ -8,6 +8,7 @@ import static org.mfsha.moosefs.simulation.Events.SECOND;
  *
  * @param major the MooseFS version, 3 or 4
  * @param synchronous whether replies wait until the standby has stored the changelog
+ * @param goal the number of copies of each chunk
  * @param chunkserverFaults the probability of each kind of chunkserver failure, in percent
  * @param absentMounts the probability that a mount cannot reach a new master at first, in percent
  * @param lag the time until the standby has stored an entry
@@ -22,6 +23,7 @@ record Settings(
         boolean synchronous,
         int mounts,
         int chunkservers,
+        int goal,
         int cellsPerChunk,
         int chunkserverFaults,
         int absentMounts,
@@ -37,6 +39,7 @@ record Settings(
                 events.percent(75),
                 (int) events.between(2, 4),
                 (int) events.between(2, 3),
+                events.percent(20) ? 1 : 2,
                 (int) events.oneOf(4, 16, 1_024),
                 (int) events.oneOf(0, 0, 30, 90),
                 (int) events.oneOf(0, 10, 40),

@@ -21,6 +21,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.simulation.Application.Kind;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
@@ -53,6 +54,7 @@ final class Simulation {
     private Optional<Crash> imminentCrash = Optional.empty();
     private int lastInode = 1;
     private int faultsInProgress;
+    private boolean lostEntries;
     private long lastEventAt;
     private long workloadEndsAt = Long.MAX_VALUE;
 
@@ -90,6 +92,7 @@ final class Simulation {
         for (int number = 1; number <= settings.chunkservers(); number++) {
             chunkservers.add(new Chunkserver(this, number));
             master.connect(chunkservers.getLast());
+            master.log(0, "CSDBOP(0," + ((10 << 24) + number) + ",9422," + number + ")", _ -> {});
         }
         master.chunks.allowReplication();
         for (int session = 1; session <= settings.mounts(); session++) {
@@ -107,7 +110,7 @@ final class Simulation {
         }
         events.after(SECOND, () -> master.log(0, "ACCESS(1)", _ -> {}));
         int takeovers = (int) events.oneOf(1, 1, 1, 2, 2, 3);
-        during(takeoverAt, () -> stopMaster(takeovers));
+        during(takeoverAt, () -> failMaster(takeovers));
 
         boolean ended = events.runUntil(this::hasEnded, TIME_LIMIT);
         ledger.require(ended, Invariant.RECOVERY_ENDS, 0, this::describeUnfinished);
@@ -147,7 +150,11 @@ final class Simulation {
             long startAt = takeoverAt + events.between(-SECOND, 5 * SECOND);
             Application backup = add(Kind.BACKUP, new OpenFile(this, admin, inode), startAt);
             racingBackups.put(inode, () -> admin.after(0, backup::start));
-        } else if (events.percent(15)) {
+        }
+        if (kind != Kind.APPENDER && events.percent(40)) {
+            // A snapshot before the takeover makes the next write or truncation duplicate its chunk.
+            add(Kind.BACKUP, new OpenFile(this, admin, inode), takeoverAt + events.between(-SECOND / 2, SECOND));
+        } else if (events.percent(10)) {
             add(Kind.OPERATOR, new OpenFile(this, admin, inode), takeoverAt + events.between(0, 2 * SECOND));
         }
     }
@@ -180,6 +187,21 @@ final class Simulation {
 
     private long failureTime() {
         return events.between(SECOND, events.oneOf(5 * SECOND, 15 * SECOND, 40 * SECOND, 100 * SECOND));
+    }
+
+    /** Sometimes keeps mfsmaster's commands from the chunkservers first, as a firewall or a frozen agent does. */
+    private void failMaster(int takeovers) {
+        if (!events.percent(25)) {
+            stopMaster(takeovers);
+            return;
+        }
+        count("lost paths to chunkservers");
+        (events.percent(70) ? chunkservers : List.of(anyChunkserver())).forEach(master.chunks::cutOff);
+        if (events.percent(60)) {
+            List.copyOf(racingBackups.keySet())
+                    .forEach(inode -> racingBackups.remove(inode).run());
+        }
+        during(events.between(0, 3 * SECOND), () -> stopMaster(takeovers));
     }
 
     private void stopMaster(int takeovers) {
@@ -220,9 +242,6 @@ final class Simulation {
         boolean hostLost = !switchover && events.percent(70);
         events.trace(0, () -> "mfsmaster " + (switchover ? "stops" : hostLost ? "loses its host" : "crashes"));
         old.stop();
-        if (old.chunks.hasCommandsInFlight()) {
-            ledger.expectErrors();
-        }
         List<Entry> stored = new ArrayList<>();
         for (Entry entry : old.changelog) {
             if (switchover || entry.storedAt() <= events.now()) {
@@ -230,6 +249,7 @@ final class Simulation {
             } else {
                 events.trace(entry.inode(), () -> "lost: " + entry.text());
                 ledger.expectErrors(); // Chunkservers may have executed it.
+                lostEntries = true;
                 if (!settings.synchronous() && entry.inode() != 0) {
                     ledger.exempt(entry.inode(), "asynchronous replication lost a change");
                 }
@@ -282,7 +302,7 @@ final class Simulation {
             if (takeovers > 1) {
                 during(
                         events.between(50 * MILLI, events.oneOf(SECOND, 4 * SECOND, 30 * SECOND)),
-                        () -> stopMaster(takeovers - 1));
+                        () -> failMaster(takeovers - 1));
             }
         });
     }
@@ -298,6 +318,14 @@ final class Simulation {
                 throw new IllegalStateException("the model wrote invalid entries: " + planner.unrecognized());
             }
             LostTail lost = switchover ? LostTail.NONE : LostTail.UNACKNOWLEDGED;
+            boolean complete = switchover || settings.synchronous();
+            ChunkResolution chunks = ChunkResolution.NONE;
+            if (proxied) {
+                LostTail bound = complete ? lost : LostTail.UNBOUNDED;
+                chunks = new ChunkCheck(this, stored)
+                        .run(planner.checkChunkOperations(bound, predecessor.lostHost(), true), complete);
+                planner.resolved(chunks);
+            }
             TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost, proxied);
             plan.entries().stream()
                     .filter(entry -> !entry.text().contains("CHUNKADD")) // A thousand chunks that no file uses.
@@ -305,8 +333,8 @@ final class Simulation {
             master = new Master(this, stored);
             ledger.masterStarted(master.metadata);
             if (proxied) {
-                boolean complete = switchover || settings.synchronous();
                 leader = Optional.of(new Leader(this, master, plan.inherited(), complete, carriedOver, predecessor));
+                leader.get().chunksRolledBack(chunks.rolledBack());
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);
             }
@@ -323,6 +351,16 @@ final class Simulation {
         return new Entry(text, 0, 0, state -> {
             switch (parts[1]) {
                 case "UNLOCK" -> state.chunk(Long.parseLong(parts[2])).lockedUntil = -1;
+                case "SETVERSION" -> state.chunk(Long.parseLong(parts[2])).version = Integer.parseInt(parts[3]);
+                case "ROLLBACK" -> {
+                    int inode = Integer.parseInt(parts[2]);
+                    int index = Integer.parseInt(parts[3]);
+                    if (state.chunkAt(inode, index) != Long.parseLong(parts[5])) {
+                        throw new IllegalStateException("the file lacks the chunk of " + text);
+                    }
+                    state.place(inode, index, Long.parseLong(parts[4]));
+                    state.chunk(Long.parseLong(parts[5])).lockedUntil = -1;
+                }
                 case "NEXTCHUNKID" -> state.nextChunkId = Long.parseLong(parts[2]);
                 default -> {} // The model has no other state that takeover entries change.
             }
@@ -375,6 +413,10 @@ final class Simulation {
 
     boolean hasChunkserverFailed() {
         return chunkservers.stream().anyMatch(server -> server.failedAt >= 0);
+    }
+
+    boolean hasLostEntries() {
+        return lostEntries;
     }
 
     Master master() {

@@ -534,47 +534,6 @@ class TakeoverEntriesTest {
         return planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
     }
 
-    @Test
-    void chunkIsNotEmptyAfterTakeoverThatLostEntries() throws Exception {
-        TakeoverEntries planner = plannerAfter(
-                Map.of(),
-                "990|CREATE(1,f,1,420,0,0,0,0):5",
-                "991|ACQUIRE(1,5)",
-                "991|WRITE(5,1,1,1):77",
-                "992|NEXTCHUNKID(999)");
-
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
-                        .inherited()
-                        .writes())
-                .extracting(OpenWrite::empty)
-                .containsExactly(false);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '!', textBlock = """
-            true  ! 990|CREATE(1,f,1,420,0,0,0,0):5
-            true  ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|LENGTH(5,999999999,1)
-            true  ! 800|ACCESS(1) 990|LENGTH(5,67108864,0)
-            false ! 800|ACCESS(1) 990|LENGTH(5,67108865,0)
-            false ! 990|ACCESS(1)
-            false ! 990|LENGTH(5,1,0)
-            false ! 800|ACCESS(1) 980|APPEND(5,6,0,0) 990|LENGTH(5,1,0)
-            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|SNAPSHOT(5,1,g,0,0,0,0,0):0,0,0,0,1
-            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|FUTURE(5)
-            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|WRITE(5,1,1,1):77
-            false ! 990|CREATE(1,f,1,420,0,0,0,0):5 990|WRITE(5,1,1,1):77 990|UNLOCK(77)
-            """)
-    void chunkIsEmptyOnlyIfItsWriteCanNeitherHaveDuplicatedNorFoundIt(boolean empty, String before) throws Exception {
-        TakeoverEntries planner =
-                plannerAfter(Map.of(), (before + " 991|ACQUIRE(1,5) 991|WRITE(5,1,1,1):77").split(" "));
-
-        assertThat(planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true)
-                        .inherited()
-                        .writes())
-                .extracting(OpenWrite::empty)
-                .containsExactly(empty);
-    }
-
     @ParameterizedTest
     @CsvSource(delimiter = '!', textBlock = """
             40 ! 991|LENGTH(5,40,0) 991|UNLOCK(77)

@@ -30,10 +30,8 @@ import org.mfsha.moosefs.compare.Divergence;
 import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.takeover.ClosedSessions;
-import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -139,20 +137,18 @@ public final class Verifier {
                     () -> CheckpointDownload.checkpointInto(
                             fetched, target.master(), DOWNLOAD_STEP_TIMEOUT, downloadLimit));
             checkVersion(target, leader.version(), currentTarget); // The leader may have saved again in the meantime.
-            ReplicaDir replica = ReplicaDirAssembler.assemble(
+            ReplicaDirStore.Copy copy = store.assembleForRestore(
                     ReplicaDirSource.scan(target.replicaDir()),
                     workDir.resolve("rebuilt"),
                     OptionalLong.of(leader.version()));
-            ReplayFilter filter =
-                    ReplayFilter.from(MetadataFile.open(replica.checkpoint()), store.rejectedEntries()::isSkipped);
-            filter.applyTo(replica.changelog(), _ -> {});
+            ReplicaDir replica = copy.replica();
             OfflineRestore.trackProgress(progress, "rebuilding the replica", replica.directory());
             MetadataFile rebuilt = MetadataFile.open(
                     launcher.offlineRestore().run(replica.directory(), RESTORE_TIMEOUT, shouldContinue));
             progress.start("comparing the checkpoints", FileReadTracker.byThisProcess(List.of(leader.path())));
             ComparisonResult comparison =
                     MetadataComparison.of(leader, rebuilt, ClosedSessions.findUnmatched(leader, rebuilt));
-            if (filter.lacksLocks()) {
+            if (copy.filter().lacksLocks()) {
                 comparison =
                         comparison.without(LOCK_SECTIONS, "the standby receives some locks only during a takeover");
             }

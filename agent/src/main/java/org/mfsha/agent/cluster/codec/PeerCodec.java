@@ -65,7 +65,7 @@ public final class PeerCodec {
      */
     private static final int MAX_REASON_BYTES = 225;
     /** The maximum encoded length of a takeover record. */
-    private static final int MAX_TAKEOVER_BYTES = 800;
+    public static final int MAX_TAKEOVER_BYTES = 800;
 
     private PeerCodec() {}
 

@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster.status;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The state of the cluster as seen by one node at one point in time.
@@ -38,7 +39,7 @@ public record Status(
         Optional<SynchronousStatus> synchronous,
         Optional<RecoveryStatus> recovery) {
     /** The problems that release 0.1.0 does not know. {@code CompatibilityTest} checks that none is missing. */
-    private static final Set<ProblemId> ADDED_IDS = Set.of(
+    private static final Set<ProblemId> ADDED_IN_0_2 = Set.of(
             ProblemId.MASTER_FAILED_DURING_PAUSE,
             ProblemId.STANDBY_SWAPPED,
             ProblemId.LEADER_REPLACED,
@@ -51,6 +52,9 @@ public record Status(
             ProblemId.MASTER_CONFIG_ERROR,
             ProblemId.CHECK_FAILED);
 
+    /** The problems that release 0.2.0 does not know either. */
+    private static final Set<ProblemId> ADDED_LATER = Set.of(ProblemId.CHUNKS_MISSING);
+
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
@@ -62,14 +66,19 @@ public record Status(
     }
 
     /**
-     * Returns a copy for the commands of release 0.1.0, which reject an unknown problem ID. They query this agent after
-     * a downgrade, until it is restarted, so such a problem is listed as {@code agent-outdated}.
+     * Returns a copy for the commands of a release. They reject an unknown problem ID, and query this agent after a
+     * downgrade until it is restarted, so such a problem is listed as {@code agent-outdated}.
+     *
+     * @param release empty for 0.1.0, which does not send its version
      */
-    public Status forFirstRelease() {
+    public Status forRelease(Optional<String> release) {
+        Predicate<ProblemId> unknown = id -> ADDED_LATER.contains(id)
+                ? release.orElse("0.2.0").equals("0.2.0")
+                : ADDED_IN_0_2.contains(id) && release.isEmpty();
         return with(
                 lastTakeover,
                 problems.stream()
-                        .map(problem -> ADDED_IDS.contains(problem.id())
+                        .map(problem -> unknown.test(problem.id())
                                 ? ProblemId.AGENT_OUTDATED.problem(
                                         "[" + problem.id().label() + "] " + problem.message())
                                 : problem)

@@ -1,6 +1,7 @@
 package org.mfsha.agent.cluster.status;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.history.EpochRecord.Reason;
@@ -40,6 +41,9 @@ public record TakeoverRecord(
 
     /** The reason of a takeover by a node whose host had lost power or crashed, while there was no leader. */
     public static final String COLD_START = "cold-start";
+
+    /** Follows the number of chunk operations that a takeover could not verify, in its warning. */
+    public static final String UNVERIFIED_CHUNKS = " chunk operations are unverified";
 
     public TakeoverRecord {
         phases = List.copyOf(phases);
@@ -87,6 +91,26 @@ public record TakeoverRecord(
                 phases,
                 descriptions,
                 count,
+                hasAllAcked,
+                recovery,
+                warning);
+    }
+
+    /** Returns a copy in which the first two phases are one. There must be at least two. */
+    public TakeoverRecord withFirstPhasesCombined() {
+        List<Phase> combined = new ArrayList<>(phases.subList(2, phases.size()));
+        combined.addFirst(new Phase(
+                "earlier-phases", phases.get(0).micros() + phases.get(1).micros()));
+        return new TakeoverRecord(
+                epoch,
+                leader,
+                previousLeader,
+                reason,
+                startedAt,
+                listeningAt,
+                combined,
+                lost,
+                lostCount,
                 hasAllAcked,
                 recovery,
                 warning);

@@ -32,7 +32,10 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.MetadataSource;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 
@@ -414,6 +417,21 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     /** Returns the address and mount point of each client session, as lines for the operator. */
     public synchronized List<String> mounts() {
         return takeoverEntries.mounts();
+    }
+
+    /** See {@link TakeoverEntries#checkChunkOperations}. Replication must have stopped. */
+    public synchronized ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost, boolean proxied) {
+        return takeoverEntries.checkChunkOperations(lost, lostHost, proxied);
+    }
+
+    /** Returns a reader for the past of this replica. Replication must have stopped. */
+    public MetadataSource metadata(MasterLauncher launcher) {
+        return new StandbyMetadata(replica, store, launcher);
+    }
+
+    /** See {@link TakeoverEntries#resolved}. */
+    public synchronized void resolved(ChunkResolution resolution) {
+        takeoverEntries.resolved(resolution);
     }
 
     /**

@@ -44,6 +44,7 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.recovery.ResendReport;
+import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -97,6 +98,7 @@ public final class Recovery implements AutoCloseable {
             long startedAt,
             RegistrationMonitor monitor,
             DeletionVerifier verifier,
+            UnverifiedChunks unverified,
             Optional<ProxyLoop> loop,
             PortMove move,
             Thread thread) {}
@@ -208,6 +210,8 @@ public final class Recovery implements AutoCloseable {
     /**
      * Starts the recovery threads. Must be called only once.
      *
+     * @param chunks what the takeover has done about the unfinished chunk operations
+     * @param earlierUnverified whether a recent takeover could not verify such operations
      * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
      * @param answered whether the previous master sent the replies to all changes in the changelog
@@ -217,6 +221,8 @@ public final class Recovery implements AutoCloseable {
      */
     public void start(
             InheritedState inherited,
+            ChunkResolution chunks,
+            boolean earlierUnverified,
             Set<Long> carriedOver,
             boolean complete,
             boolean answered,
@@ -231,6 +237,7 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && notCarriedOver.isEmpty();
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
+        policy.chunksRolledBack(chunks.rolledBack());
         if (answered) {
             policy.repliesDelivered();
         }
@@ -265,9 +272,13 @@ public final class Recovery implements AutoCloseable {
                         () -> closed.getCount() == 0 || monitor.progress().finished()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacer));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
-        running = Optional.of(new Running(now, monitor, verifier, loop, move, thread));
+        var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
+        running = Optional.of(new Running(now, monitor, verifier, unverified, loop, move, thread));
         thread.start();
         Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
+        Workers.startVirtual(
+                "unverified-chunks",
+                () -> unverified.run(() -> monitor.progress().finished(), closed));
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
@@ -428,6 +439,8 @@ public final class Recovery implements AutoCloseable {
                                 .stream(),
                         running.flatMap(current -> current.verifier().problem()).stream()
                                 .map(ProblemId.DELETIONS_UNVERIFIED::problem),
+                        running.flatMap(current -> current.unverified().problem()).stream()
+                                .map(ProblemId.CHUNKS_MISSING::problem),
                         running.flatMap(current -> current.monitor().problem()).stream()
                                 .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
                         absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem))

@@ -492,8 +492,8 @@ function takeoverDetails(takeover, maxMicros) {
   const appends = takeover.recovery?.appends;
   const atRisk = appends?.fileCount ? outcome("Appends to " + formatCount(appends.fileCount, "file", "files")
     + " may have been overwritten: " + appends.files.join(", ")) : [];
-  const lost = takeover.hasAllAcked
-    ? outcome("No acknowledged " + (appends?.preserved ? "change" : "changelog entry") + " was lost.")
+  const lost = takeover.hasAllAcked && takeover.warning ? []
+    : takeover.hasAllAcked ? outcome("No acknowledged " + (appends?.preserved ? "change" : "changelog entry") + " was lost.")
     : takeover.lostCount ? outcome(...withCommands(formatCount(takeover.lostCount, "change was", "changes were")
       + " lost. For details, run `mfsha history --lost " + takeover.epoch + "`."))
     : [];

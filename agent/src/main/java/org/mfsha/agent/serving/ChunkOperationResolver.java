@@ -1,0 +1,164 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.takeover.ChunkOperation;
+import org.mfsha.moosefs.takeover.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.ChunkResolution;
+import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.MetadataSource;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
+
+/** Runs a {@link ChunkOperationCheck} at the start of a takeover. An instance serves one takeover. Thread-safe. */
+final class ChunkOperationResolver {
+    private static final Logger LOG = System.getLogger(ChunkOperationResolver.class.getName());
+    private static final long POLL_MILLIS = 100;
+
+    /** The search may restore the metadata twice. It gets this much time, and a multiple of the standby's load time. */
+    private static final Duration MIN_SEARCH_TIME = Duration.ofMinutes(1);
+
+    private static final int SEARCH_TIME_FACTOR = 10;
+
+    private final ChunkOperationCheck check;
+    private boolean asking = true;
+
+    private ChunkOperationResolver(ChunkOperationCheck check) {
+        this.check = check;
+    }
+
+    /**
+     * Asks the chunkservers about the previous master's unfinished operations, and makes the standby's takeover entries
+     * undo those that were lost. Returns at once if there is no such operation. An I/O error only leaves operations
+     * unverified.
+     *
+     * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
+     * @param proxied whether the recovery proxy will handle the clients' requests
+     * @param isLeader ends the search for previous chunks when it returns false
+     */
+    static ChunkResolution run(
+            Standby standby,
+            MasterLauncher launcher,
+            LostTail lost,
+            Set<String> lostHost,
+            boolean proxied,
+            BooleanSupplier isLeader,
+            PhaseTimer phases)
+            throws InterruptedException {
+        ChunkOperationCheck check = standby.checkChunkOperations(lost, lostHost, proxied);
+        if (check.operations().isEmpty()) {
+            return ChunkResolution.NONE;
+        }
+        new ChunkOperationResolver(check).askAll();
+        ChunkResolution resolution = ChunkResolution.NONE;
+        if (check.operations().stream().anyMatch(check::isInDoubt)) {
+            Duration limit = MIN_SEARCH_TIME.plus(standby.loadTime().multipliedBy(SEARCH_TIME_FACTOR));
+            resolution = resolve(check, standby.metadata(launcher), limit, isLeader, phases);
+            standby.resolved(resolution);
+            resolution
+                    .entries()
+                    .forEach(entry ->
+                            LOG.log(Level.INFO, "undoing an operation that no chunkserver has confirmed: {0}", entry));
+        }
+        phases.endPhase("check-chunks");
+        return resolution;
+    }
+
+    private synchronized void askAll() throws InterruptedException {
+        long startedAt = BootClock.nanos();
+        check.chunkservers().forEach(server -> Workers.startVirtual("check-chunks", () -> ask(server)));
+        try {
+            while (true) {
+                long left = startedAt + check.timeout().toNanos() - BootClock.nanos();
+                if (left <= 0) {
+                    return;
+                }
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } finally {
+            asking = false; // Later replies must not change the check while it decides.
+        }
+    }
+
+    private void ask(InetSocketAddress server) {
+        try (ChunkserverProbe probe = ChunkserverProbe.connect(server)) {
+            boolean scanning = probe.isScanning();
+            update(() -> check.connected(server, scanning));
+            for (ChunkOperation operation : check.operations()) {
+                while (needsReply(operation)) {
+                    Presence presence = probe.findResult(operation.chunk(), operation.previousVersion());
+                    if (presence != Presence.UNKNOWN) {
+                        update(() -> check.replied(server, operation, presence));
+                        break;
+                    }
+                    Thread.sleep(POLL_MILLIS); // An overloaded chunkserver does not say when to try again.
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (IOException e) {
+            LOG.log(
+                    Level.INFO,
+                    "could not ask chunkserver {0} about unfinished chunk operations: {1}",
+                    server,
+                    Failures.message(e));
+        } finally {
+            update(() -> check.finished(server));
+        }
+    }
+
+    private synchronized boolean needsReply(ChunkOperation operation) {
+        return asking && check.isInDoubt(operation);
+    }
+
+    private synchronized void update(Runnable change) {
+        if (asking) {
+            change.run();
+            notifyAll();
+        }
+    }
+
+    /** An interrupted search fails like any other, so the check still returns what it has found. */
+    private static ChunkResolution resolve(
+            ChunkOperationCheck check,
+            MetadataSource source,
+            Duration limit,
+            BooleanSupplier isLeader,
+            PhaseTimer phases)
+            throws InterruptedException {
+        long deadline = BootClock.nanos() + limit.toNanos();
+        var search = new FutureTask<>(() -> check.resolve(source));
+        Thread thread = Workers.start("search-chunks", search);
+        try {
+            while (true) {
+                try {
+                    return search.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException _) {
+                    if (BootClock.nanos() < deadline && isLeader.getAsBoolean()) {
+                        phases.recordProgress();
+                    } else {
+                        thread.interrupt();
+                    }
+                }
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("could not decide about the unfinished chunk operations", e.getCause());
+        } finally {
+            thread.interrupt();
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package org.mfsha.agent.serving.proxy;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.takeover.ChunkResolution.Unverified;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Reports the chunk operations that a takeover could not verify, for as long as mfsmaster lacks any chunk. {@link #run}
+ * needs a dedicated thread; {@link #problem} may be called by any thread.
+ */
+final class UnverifiedChunks {
+    private static final Logger LOG = System.getLogger(UnverifiedChunks.class.getName());
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_NAMED = 2;
+
+    private final VirtualIp virtualIp;
+    private final List<Unverified> unverified;
+    private final boolean earlierUnverified;
+    private volatile long missingChunks;
+    private int logged;
+
+    /** @param earlierUnverified whether a recent takeover had such operations, whose chunks may still be missing */
+    UnverifiedChunks(VirtualIp virtualIp, List<Unverified> unverified, boolean earlierUnverified) {
+        this.earlierUnverified = earlierUnverified;
+        this.virtualIp = virtualIp;
+        this.unverified = unverified;
+    }
+
+    /**
+     * Logs the operations with the paths of their files, and then polls mfsmaster until no chunk is missing.
+     *
+     * @param registered tests whether registration has finished
+     * @param closed released when the node stops serving
+     */
+    void run(BooleanSupplier registered, CountDownLatch closed) {
+        try {
+            while ((earlierUnverified || !unverified.isEmpty())
+                    && !poll(registered.getAsBoolean())
+                    && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                // mfsmaster does not announce a change of its counters.
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns whether all chunks have a valid copy. */
+    private boolean poll(boolean registered) {
+        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+            for (; logged < unverified.size(); logged++) {
+                Unverified next = unverified.get(logged);
+                long inode = next.operation().inode();
+                LOG.log(
+                        Level.WARNING,
+                        "could not verify the operation on {0} ({1}): {2}",
+                        next.operation().describe(),
+                        inode == 0 ? "unknown file" : Printable.of(master.path(inode)),
+                        next.reason());
+            }
+            if (registered) {
+                missingChunks = master.chunkProgress().missingChunks();
+                return missingChunks == 0;
+            }
+        } catch (IOException e) {
+            // The health check reports an mfsmaster that does not reply.
+            LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about unverified chunks: " + e.getMessage());
+        }
+        return false;
+    }
+
+    /** Returns a message without file names, because the status is served without authentication. */
+    Optional<String> problem() {
+        long missing = missingChunks;
+        if (missing == 0) {
+            return Optional.empty();
+        }
+        String named = unverified.stream()
+                .limit(MAX_NAMED)
+                .map(each -> each.operation().describe())
+                .collect(Collectors.joining(", "));
+        String cause = unverified.isEmpty()
+                ? "an earlier takeover could not verify some chunk operations; see `mfsha history`"
+                : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
+                        + "; the leader's log names the files";
+        return Optional.of("keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair: "
+                + missing + " chunks have no valid copy, and " + cause);
+    }
+}

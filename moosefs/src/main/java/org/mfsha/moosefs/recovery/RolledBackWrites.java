@@ -1,0 +1,85 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.takeover.ChunkOperation;
+import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.Packet;
+
+/**
+ * Fails a write to a chunk that the takeover has rolled back. Not thread-safe.
+ *
+ * <p>Such a write exists only if a chunkserver had the chunk but did not say so. mfsmaster would accept its end without
+ * checking that the file has the chunk (filesystem.c, fs_writeend), and {@code fsync} would confirm data that is gone.
+ */
+final class RolledBackWrites {
+    private static final long MAX_WRITE_NANOS =
+            Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
+
+    private record Write(RolledBack rolledBack, Set<Long> possibleWriters) {}
+
+    private final Map<Long, Write> byChunk = new HashMap<>();
+    private final Map<Slot, Write> bySlot = new HashMap<>();
+    private final InheritedState inherited;
+    private final long startedAt;
+
+    RolledBackWrites(InheritedState inherited, long now) {
+        this.inherited = inherited;
+        this.startedAt = now;
+    }
+
+    void add(RolledBack rolledBack) {
+        ChunkOperation operation = rolledBack.operation();
+        var write = new Write(rolledBack, new HashSet<>(inherited.openers(operation.inode())));
+        byChunk.put(operation.chunk(), write);
+        bySlot.put(new Slot(operation.inode(), operation.index()), write);
+    }
+
+    /** Records a request, and returns the reply if the request ends or continues a write that was rolled back. */
+    Optional<Packet> refusal(long session, Packet request) {
+        if (byChunk.isEmpty() || !Messages.isWellFormed(request)) {
+            return Optional.empty();
+        }
+        if (request.type() == Messages.WRITE_CHUNK_END) {
+            Write write = byChunk.get(Messages.endedChunk(request));
+            if (write == null) {
+                return Optional.empty();
+            }
+            if (write.possibleWriters.contains(session)) {
+                write.possibleWriters.clear();
+            }
+            return Optional.of(error(request));
+        }
+        // A mount sends no other request for a chunk while it writes to it (chunkrwlock.c).
+        Optional<Write> write = Messages.slot(request).map(bySlot::get);
+        if (write.isPresent() && write.get().possibleWriters.contains(session)) {
+            if (Messages.continuesWrite(request) && write.get().rolledBack.mayExist()) {
+                return Optional.of(error(request));
+            }
+            write.get().possibleWriters.remove(session);
+        }
+        return Optional.empty();
+    }
+
+    private static Packet error(Packet request) {
+        return Messages.error(request.type(), Messages.id(request), Messages.EIO);
+    }
+
+    /** Describes the writes whose end the proxy must still wait for. */
+    Stream<String> awaited(long now) {
+        if (now - startedAt >= MAX_WRITE_NANOS) {
+            return Stream.empty();
+        }
+        return byChunk.values().stream()
+                .filter(write -> write.rolledBack.mayExist() && !write.possibleWriters.isEmpty())
+                .map(write -> "one of sessions " + write.possibleWriters + " to end its write to "
+                        + write.rolledBack.operation().describe() + ", which was rolled back");
+    }
+}

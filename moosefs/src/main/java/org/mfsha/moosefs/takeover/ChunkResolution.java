@@ -1,0 +1,41 @@
+package org.mfsha.moosefs.takeover;
+
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The result of a {@link ChunkOperationCheck}. Immutable.
+ *
+ * @param entries the changelog entries that undo the lost operations, without their timestamps
+ * @param rolledBack the operations whose new chunks the entries remove from their files
+ * @param emptyChunks the new chunks that may not exist, and that replace no data
+ * @param unverified the operations that may have left a chunk without a valid copy, or whose rollback may have ended a
+ *     write
+ */
+public record ChunkResolution(
+        List<String> entries, List<RolledBack> rolledBack, Set<Long> emptyChunks, List<Unverified> unverified) {
+    /** Every operation was executed. */
+    public static final ChunkResolution NONE = new ChunkResolution(List.of(), List.of(), Set.of(), List.of());
+
+    /** Copies the collections. */
+    public ChunkResolution {
+        entries = List.copyOf(entries);
+        rolledBack = List.copyOf(rolledBack);
+        emptyChunks = Set.copyOf(emptyChunks);
+        unverified = List.copyOf(unverified);
+    }
+
+    /**
+     * An operation whose new chunk no longer belongs to any file.
+     *
+     * @param mayExist whether a chunkserver that did not answer may have the chunk, so that a mount may be writing to it
+     */
+    public record RolledBack(ChunkOperation operation, boolean mayExist) {}
+
+    /**
+     * An operation that the operator must be told about.
+     *
+     * @param reason what is known and what the takeover has done, as a clause without file names
+     */
+    public record Unverified(ChunkOperation operation, String reason) {}
+}
