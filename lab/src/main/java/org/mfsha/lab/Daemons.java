@@ -52,6 +52,9 @@ final class Daemons {
                 } else if (host.name().equals(HostKind.CANDIDATE.hostName(1))) {
                     startBareMaster(host);
                 }
+                if (Files.exists(host.directory().resolve(HostFiles.INSTALLED_CHUNKSERVER))) {
+                    startMooseFsDaemon(host, "mfschunkserver", _ -> true); // There may be no master to connect to.
+                }
             }
             case CHUNKSERVER -> startChunkserver(host);
             case METALOGGER -> startMooseFsDaemon(host, "mfsmetalogger", _ -> true);
@@ -120,13 +123,14 @@ final class Daemons {
     }
 
     /** Starts an mfsmount on the host and waits until the directory is mounted. */
-    void mount(Host host, Path directory) throws IOException, InterruptedException {
+    void mount(Host host, Path directory, String... options) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
         Path master = host.etc(HostFiles.MOUNT_HOST);
         command.addAll(
                 List.of("-f", "-H", Files.exists(master) ? Files.readString(master) : LabNetwork.VIRTUAL_IP, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
+        command.addAll(List.of(options));
         Path password = host.etc(HostFiles.MOUNT_PASSWORD);
         if (Files.exists(password)) {
             command.addAll(List.of("-o", "mfspassword=" + Files.readString(password)));

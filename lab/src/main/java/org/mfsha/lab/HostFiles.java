@@ -32,6 +32,7 @@ final class HostFiles {
     static final String KEY = "mfsha.key";
     static final String MOUNT_PASSWORD = "mfsmount.password";
     static final String MOUNT_HOST = "mfsmount.host";
+    static final String INSTALLED_CHUNKSERVER = "chunkserver";
     static final String EMPTY_METADATA = "MFSM NEW";
 
     private final LabSpec spec;
@@ -54,7 +55,7 @@ final class HostFiles {
                 writeAgentFiles(host);
             }
             case WITNESS -> writeAgentFiles(host);
-            case CHUNKSERVER -> writeChunkserverFiles(host, host.var("mfs"), 1);
+            case CHUNKSERVER -> writeChunkserverFiles(host, host.var("mfs"), host.var("hdd"), 1);
             case METALOGGER -> writeMetaloggerFiles(host);
             case CLIENT -> Files.createDirectories(host.mountPoint());
         }
@@ -96,6 +97,7 @@ final class HostFiles {
         for (Host host : spec.hosts()) {
             if (host.kind() == HostKind.CLIENT || host.kind() == HostKind.CANDIDATE) {
                 exports.add(host.address() + options);
+                exports.add(host.address() + " . rw,password=" + password); // the trash
                 Files.writeString(host.etc(MOUNT_PASSWORD), password);
             }
             if (host.name().equals(HostKind.CANDIDATE.hostName(1))
@@ -193,13 +195,20 @@ final class HostFiles {
     /** Adds the files of a chunkserver to a host of another kind. */
     void addChunkserver(Host host, int reconnectionDelay) throws IOException, InterruptedException {
         Path data = Files.createDirectories(host.var("chunkserver"));
-        writeChunkserverFiles(host, data, reconnectionDelay);
+        writeChunkserverFiles(host, data, host.var("hdd"), reconnectionDelay);
         chown(data);
         chown(host.var("hdd"));
     }
 
-    private void writeChunkserverFiles(Host host, Path data, int reconnectionDelay) throws IOException {
-        Path disk = Files.createDirectories(host.var("hdd"));
+    /** See {@link Lab#installChunkserver}. */
+    void installChunkserver(Host host) throws IOException, InterruptedException {
+        Path data = host.directory().resolve(INSTALLED_CHUNKSERVER);
+        writeChunkserverFiles(host, data, data.resolve("hdd"), 1);
+        chown(data);
+    }
+
+    private void writeChunkserverFiles(Host host, Path data, Path disk, int reconnectionDelay) throws IOException {
+        Files.createDirectories(disk);
         Files.writeString(host.etc("mfshdd.cfg"), disk + "\n");
         writeConfig(
                 host.etc("mfschunkserver.cfg"),

@@ -126,6 +126,13 @@ public final class Lab implements AutoCloseable {
         return hosts.stream().filter(host -> host.kind() == kind).toList();
     }
 
+    /** Returns the hosts that have a chunkserver, including nodes. */
+    public List<Host> chunkserverHosts() {
+        return hosts.stream()
+                .filter(host -> Files.exists(host.etc("mfshdd.cfg")))
+                .toList();
+    }
+
     /** Returns the name of the first candidate other than the given one. */
     public String otherCandidate(String candidate) {
         return hosts(HostKind.CANDIDATE).stream()
@@ -278,12 +285,15 @@ public final class Lab implements AutoCloseable {
 
     /**
      * Starts an additional mfsmount on a client. It has its own session and empty caches, in the kernel and in
-     * mfsmount, so it shows what the master and the chunkservers have stored. The caller must close it.
+     * mfsmount, so it shows what the master and the chunkservers have stored. The caller must close it, or
+     * leave it until the lab is removed.
+     *
+     * @param options further arguments of mfsmount
      */
-    public TemporaryMount mountTemporarily(String client) throws IOException, InterruptedException {
+    public TemporaryMount mountTemporarily(String client, String... options) throws IOException, InterruptedException {
         Host host = host(client);
         Path directory = Files.createTempDirectory(host.directory(), "mnt");
-        daemons.mount(host, directory);
+        daemons.mount(host, directory, options);
         return new TemporaryMount(directory);
     }
 
@@ -328,6 +338,14 @@ public final class Lab implements AutoCloseable {
     public void addChunkserver(String host, int reconnectionDelay) throws IOException, InterruptedException {
         new HostFiles(spec).addChunkserver(host(host), reconnectionDelay);
         daemons.startChunkserver(host(host));
+    }
+
+    /**
+     * Gives a candidate a chunkserver that starts with its host. Its data is not on the {@link HostDisk}, so it
+     * survives a power cut like that of the other chunkservers. Call this before anything runs.
+     */
+    public void installChunkserver(String host) throws IOException, InterruptedException {
+        new HostFiles(spec).installChunkserver(host(host));
     }
 
     /** Installs another MooseFS version on a host. Running daemons are not affected until they are restarted. */

@@ -5,14 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -27,9 +22,6 @@ public final class SurplusCopies {
     /** In all, about as many as the chunkservers delete at once with the default CHUNKS_SOFT_DEL_LIMIT. */
     private static final int FILES_PER_GOAL = 10;
 
-    private static final Pattern FILE_INFO = Pattern.compile(
-            "(?m)^(\\S+):$|chunk 0: ([0-9A-F]{16}_[0-9A-F]{8})|copy \\d+: ([0-9.]+):\\d+.*status:VALID");
-
     private final Lab lab;
     private final Host client;
     private final Path directory;
@@ -43,7 +35,7 @@ public final class SurplusCopies {
         this.lab = lab;
         this.client = lab.host("client1");
         this.directory = lab.mount(client.name()).resolve("surplus");
-        this.chunkservers = lab.hosts(HostKind.CHUNKSERVER);
+        this.chunkservers = lab.chunkserverHosts();
     }
 
     /** Creates files, lowers their goals by one, and returns when chunkservers are deleting the surplus copies. */
@@ -136,51 +128,21 @@ public final class SurplusCopies {
     /** Any change of the storage class puts a chunk into the queue of urgent jobs (chunks.c, chunk_change_file). */
     private void setGoal(int goal, String variant, List<String> files) throws IOException, InterruptedException {
         String name = "copies" + goal + variant;
-        String mount = client.mountPoint().toString();
-        boolean version4 = client.moosefs().version().major() >= 4;
-        List<String> create = version4 ? List.of("-M", mount) : List.of(mount, "create");
-        // This fails if the class exists. After any other failure, the next command fails too.
-        var _ = Commands.tryRun(
-                tool(version4 ? "mfscreatesclass" : "mfsscadmin", create, List.of("-K", goal + "*", name)));
-        Commands.run(tool("mfssetsclass", List.of(name), files));
+        ClientTools tools = new ClientTools(client);
+        tools.createStorageClass(name, "-K", goal + "*");
+        tools.run("mfssetsclass", Stream.concat(Stream.of(name), files.stream()).toArray(String[]::new));
     }
 
-    private List<String> tool(String program, List<String> first, List<String> rest) {
-        return client.namespace()
-                .inside(Stream.of(List.of(client.moosefs().program(program).toString()), first, rest)
-                        .flatMap(List::stream)
-                        .toList());
-    }
-
-    /** Does not read the files, because a read would make mfsmaster drop a false copy. */
     private List<Copies> copies() throws IOException, InterruptedException {
         List<Copies> copies = new ArrayList<>();
-        Map<String, Set<String>> stored = new HashMap<>();
         for (int goal = 1; goal < chunkservers.size(); goal++) {
-            Matcher info = FILE_INFO.matcher(Commands.run(tool("mfsfileinfo", List.of(), files(goal))));
-            while (info.find()) {
-                if (info.group(1) != null) {
-                    copies.add(new Copies(info.group(1), goal, new TreeSet<>(), new TreeSet<>()));
-                } else if (info.group(2) != null) {
-                    stored.put(
-                            "chunk_" + info.group(2) + ".mfs", copies.getLast().stored());
-                } else {
-                    copies.getLast().listed().add(info.group(3));
-                }
+            for (StoredChunk chunk : StoredChunk.of(lab, files(goal))) {
+                copies.add(new Copies(
+                        chunk.file(), goal, chunk.listed(), chunk.stored().keySet()));
             }
         }
-        if (stored.size() != FILES_PER_GOAL * (chunkservers.size() - 1)) {
+        if (copies.size() != FILES_PER_GOAL * (chunkservers.size() - 1)) {
             throw new LabException("mfsfileinfo did not show a chunk for each file in " + directory + ": " + copies);
-        }
-        for (Host chunkserver : chunkservers) {
-            for (int folder = 0; folder < 256; folder++) {
-                Path path = chunkserver.var("hdd").resolve("%02X".formatted(folder));
-                stored.forEach((name, addresses) -> {
-                    if (Files.exists(path.resolve(name))) {
-                        addresses.add(chunkserver.address());
-                    }
-                });
-            }
         }
         return copies;
     }

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param phaseMicros the duration of each phase of the takeover, in order
  * @param lost operations of the previous leader that the new leader does not have
  * @param hasAllAcked whether the new leader reports that it has every changelog entry acknowledged to clients
+ * @param refusedRequests the first requests that the proxy failed as possibly resent; empty during the recovery
  */
 public record TakeoverInfo(
         long epoch,
@@ -23,7 +24,8 @@ public record TakeoverInfo(
         long listeningAtEpochMillis,
         Map<String, Long> phaseMicros,
         List<String> lost,
-        boolean hasAllAcked) {
+        boolean hasAllAcked,
+        List<String> refusedRequests) {
 
     static TakeoverInfo from(Object json) {
         JsonFields fields = JsonFields.of(json);
@@ -40,6 +42,7 @@ public record TakeoverInfo(
                 fields.instant("listeningAt"),
                 phases,
                 fields.texts("lost"),
-                fields.flag("hasAllAcked"));
+                fields.flag("hasAllAcked"),
+                fields.object("recovery").object("resends").texts("failed"));
     }
 }

@@ -20,6 +20,7 @@ import org.mfsha.lab.HostKind;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.experiment.Schedule.Round;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -61,6 +62,17 @@ public final class Chaos extends Experiment {
             description = "start with this many generated files, so that takeovers include chunk registration")
     private long files;
 
+    @Option(names = "--chunkservers", defaultValue = "2", description = "erasure coding needs 6 in all (default: 2)")
+    private int chunkservers = 2;
+
+    @Option(names = "--converged", description = "also run a chunkserver on each candidate")
+    private boolean converged;
+
+    @Option(
+            names = "--plain",
+            description = "the control: crash and restart a plain mfsmaster, and only count the harm")
+    private boolean plain;
+
     /** Runs the chaos test and exits. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Chaos()), arguments);
@@ -71,10 +83,17 @@ public final class Chaos extends Experiment {
         long effectiveSeed = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1_000_000_000));
         List<FaultKind> kinds = only.stream()
                 .filter(kind -> !without.contains(kind) && (!external || kind.supportsExternalElection()))
+                .filter(kind -> !plain || kind.supportsPlainMooseFs())
+                // MooseFS loses a chunk if all its chunkservers die during a write, because its checksums are stale.
+                .filter(kind -> !converged || !kind.cutsAllNodes())
                 .sorted()
                 .toList();
         if (kinds.isEmpty()) {
-            print("All kinds of faults are excluded. Check --only, --without and --external.");
+            print("All kinds of faults are excluded. Check --only, --without, --external, --plain and --converged.");
+            return CommandLine.ExitCode.USAGE;
+        }
+        if (plain && (external || !synchronous.equals("on"))) {
+            print("--plain runs no agents, so it cannot be combined with --external or --synchronous.");
             return CommandLine.ExitCode.USAGE;
         }
         Schedule schedule = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
@@ -84,22 +103,28 @@ public final class Chaos extends Experiment {
                 schedule.rounds().stream().map(Round::toString).toList());
         print("The seed is %d. The fault schedule is in %s.", effectiveSeed, output().resolve("schedule.txt"));
         print(
-                "Creating a cluster: two candidates, %s, two chunkservers, two clients and a metalogger.",
-                external ? "keepalived" : "a witness");
+                "Creating a cluster: two candidates, %s, %d chunkservers, two clients and a metalogger.",
+                plain ? "no agents" : external ? "keepalived" : "a witness", chunkservers + (converged ? 2 : 0));
         // keepalived needs further firewall rules, and adopts in another way.
-        HostProfile profile = external
+        HostProfile profile = external || plain
                 ? HostProfile.PLAIN
                 : List.of(HostProfile.values()).get(Math.floorMod(effectiveSeed, HostProfile.values().length));
-        print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
+        if (!plain) {
+            print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
+        }
+        LabSpec spec = nextCluster()
+                .withHosts(2, external || plain ? 0 : 1, chunkservers, 2)
+                .withMetaloggers(1)
+                .withFiles(files);
         List<RoundResult> results = new ArrayList<>();
         Duration runTime = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> failure = withCluster(
-                nextCluster()
-                        .withHosts(2, external ? 0 : 1, 2, 2)
-                        .withMetaloggers(1)
-                        .withFiles(files),
+                plain ? spec.asBare() : spec,
                 lab -> {
                     profile.assign(lab);
+                    for (Host candidate : converged ? lab.hosts(HostKind.CANDIDATE) : List.<Host>of()) {
+                        lab.installChunkserver(candidate.name());
+                    }
                     prepare(lab, effectiveSeed, synchronous, external);
                 },
                 output().resolve("logs"),
@@ -117,8 +142,25 @@ public final class Chaos extends Experiment {
                 results,
                 failure.stream().toList());
         print("%n%s", summary.table());
-        int status = finish(summary);
-        print("%s", reproductionCommand(effectiveSeed, minutes, kinds, synchronous, external, files));
+        Map<String, Object> totals = summary.toJson();
+        print("Errors by errno: %s", totals.getOrDefault("errors_by_errno", "none"));
+        print("Slowest operation of each job, in ms: %s", totals.getOrDefault("slowest_by_job_ms", "none"));
+        int status;
+        if (plain) {
+            writeJson(output().resolve("summary.json"), totals);
+            print(
+                    "%nThe control had %d findings. The results are in %s.",
+                    summary.violations().size(), output());
+            status = failure.isPresent() ? 1 : 0;
+        } else {
+            status = finish(summary);
+        }
+        String options = (external ? " --external" : "")
+                + (plain ? " --plain" : "")
+                + (converged ? " --converged" : "")
+                + (chunkservers == 2 ? "" : " --chunkservers " + chunkservers)
+                + (files == 0 ? "" : " --files " + files);
+        print("%s", reproductionCommand(effectiveSeed, minutes, kinds, synchronous, options));
         return status;
     }
 
@@ -126,7 +168,9 @@ public final class Chaos extends Experiment {
     static void prepare(Lab lab, long seed, String synchronous, boolean external)
             throws IOException, InterruptedException {
         HostFaults.enable(lab);
-        fileSystem(seed).assign(lab);
+        if (!lab.spec().bare()) { // A plain mfsmaster never syncs its changelog, so a real power cut would be unfair.
+            fileSystem(seed).assign(lab);
+        }
         lab.restrictExports("chaos");
         if (!synchronous.equals("on")) {
             setSynchronousMode(lab, synchronous);
@@ -148,17 +192,20 @@ public final class Chaos extends Experiment {
         return time.toMinutes() + ":" + (time.toSecondsPart() < 10 ? "0" : "") + time.toSecondsPart();
     }
 
-    /** Returns a line with the command that repeats a run. The seed and the kinds of faults determine the schedule. */
+    /**
+     * Returns a line with the command that repeats a run. The seed and the kinds of faults determine the schedule.
+     *
+     * @param options further options, each preceded by a space
+     */
     static String reproductionCommand(
-            long seed, double minutes, Collection<FaultKind> kinds, String synchronous, boolean external, long files) {
-        String excluded = EnumSet.allOf(FaultKind.class).stream()
-                .filter(kind -> !kinds.contains(kind) && (!external || kind.supportsExternalElection()))
-                .map(FaultKind::name)
-                .collect(Collectors.joining(","));
+            long seed, double minutes, Collection<FaultKind> kinds, String synchronous, String options) {
+        Set<FaultKind> excluded = EnumSet.complementOf(EnumSet.copyOf(kinds));
+        boolean listsExcluded = excluded.size() < kinds.size();
+        String names =
+                (listsExcluded ? excluded : kinds).stream().map(FaultKind::name).collect(Collectors.joining(","));
         String arguments = (synchronous.equals("on") ? "" : " --synchronous=" + synchronous)
-                + (external ? " --external" : "")
-                + (files == 0 ? "" : " --files " + files)
-                + (excluded.isEmpty() ? "" : " --without " + excluded);
+                + options
+                + (excluded.isEmpty() ? "" : (listsExcluded ? " --without " : " --only ") + names);
         return "To repeat this run: make chaos SEED=" + seed + " MINUTES=" + minutes
                 + (arguments.isEmpty() ? "" : " CHAOS_ARGS='" + arguments.strip() + "'");
     }

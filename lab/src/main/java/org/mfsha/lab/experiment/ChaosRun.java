@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -18,10 +19,13 @@ import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.experiment.MovingService.Departure;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Schedule.Round;
+import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.OpenDescriptors;
 import org.mfsha.lab.system.Commands;
@@ -32,6 +36,9 @@ final class ChaosRun implements AutoCloseable {
 
     /** The maximum number of rounds with violations whose logs and data are saved. */
     private static final int MAX_SAVED_VIOLATIONS = 3;
+
+    /** After a violation of these rules, the applications of later rounds would hang. */
+    private static final Set<Rule> FINAL_RULES = Set.of(Rule.STEADY_STATE_RETURNS, Rule.CHUNKS_ARE_INTACT);
 
     private static final Duration DESCRIPTOR_INTERVAL = Duration.ofMillis(25);
 
@@ -45,6 +52,8 @@ final class ChaosRun implements AutoCloseable {
     private final Set<String> incidents = new HashSet<>();
     private long replayMillis;
     private int roundsWithViolations;
+    private long takeovers;
+    private long roundsWithRefusals;
 
     /**
      * Starts the workload on the lab.
@@ -70,8 +79,8 @@ final class ChaosRun implements AutoCloseable {
     }
 
     /**
-     * Runs the rounds until the schedule is finished, the time has elapsed, or the cluster fails to return to a steady
-     * state.
+     * Runs the rounds until the schedule is finished, the time has elapsed, a chunk is damaged, or the cluster
+     * fails to return to a steady state.
      *
      * @param listener receives the result of each round as soon as the round ends
      */
@@ -90,7 +99,7 @@ final class ChaosRun implements AutoCloseable {
                 lab.copyLogs(output.resolve(VIOLATION_DIRECTORY_PREFIX + number));
                 Experiment.copyData(lab, output.resolve(VIOLATION_DIRECTORY_PREFIX + number));
             }
-            if (result.violations().stream().anyMatch(violation -> violation.rule() == Rule.STEADY_STATE_RETURNS)) {
+            if (result.violations().stream().anyMatch(violation -> FINAL_RULES.contains(violation.rule()))) {
                 return;
             }
             DiskFaults.clearArchives(lab);
@@ -102,21 +111,30 @@ final class ChaosRun implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
         List<String> descriptions = new ArrayList<>();
         for (PlannedFault planned : round.faults()) {
-            descriptions.add(topology.substituteHostNames(planned.fault().description()) + ", "
-                    + planned.durationMillis() + " ms");
+            String text = planned.fault().description();
+            if (lab.spec().bare()) {
+                text = text.replace(Fault.SWITCHOVER, "restart of mfsmaster on LEADER");
+            }
+            descriptions.add(topology.substituteHostNames(text) + ", " + planned.durationMillis() + " ms");
         }
         String description = topology.leader() + " is the leader; " + String.join(" + ", descriptions);
         List<String> kinds =
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
         try (var descriptors = new OpenDescriptors(lab.mount("client1"), lab.mount("client2"), "open-" + number)) {
             descriptors.start(1, DESCRIPTOR_INTERVAL);
+            Optional<Departure> departure = round.faults().getFirst().kind().departure();
+            Optional<MovingService> service = departure.isPresent()
+                    ? Optional.of(new MovingService(topology, departure.get(), number))
+                    : Optional.empty();
             List<InjectedFault> injected = new FaultInjector(topology).run(round);
             Topology.restoreAllHosts(lab);
             if (external) {
                 Keepalived.start(lab);
             }
+            List<Anomaly> serviceLosses = service.isPresent() ? observer.move(service.get()) : List.of();
             Topology after = awaitSteadyState();
-            Observation observation = observer.observe(injected, System.nanoTime(), topology, after.leader());
+            Observation observation =
+                    observer.observe(injected, System.nanoTime(), topology, after.leader(), serviceLosses);
             long keepalivedMillis = external
                     ? OutageBounds.KEEPALIVED_MILLIS
                             * observation.leaderHistory().takeovers().size()
@@ -127,8 +145,15 @@ final class ChaosRun implements AutoCloseable {
                     .max()
                     .orElse(0);
             long coldStartMillis = OutageBounds.coldStartMillis(injected, entries);
-            List<Violation> violations = new ArrayList<>(InvariantChecker.violations(
-                    observation, replayMillis + coldStartMillis + keepalivedMillis, observer.takeLocalErrors()));
+            List<Violation> violations = new ArrayList<>(
+                    lab.spec().bare()
+                            ? InvariantChecker.dataViolations(observation)
+                            : InvariantChecker.violations(
+                                    observation, replayMillis + coldStartMillis + keepalivedMillis));
+            takeovers += observation.leaderHistory().takeovers().size();
+            if (!observation.refusals().isEmpty()) {
+                InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
+            }
             descriptors
                     .verify()
                     .violations()
@@ -183,14 +208,16 @@ final class ChaosRun implements AutoCloseable {
 
         FaultInjector(Topology topology) throws IOException {
             this.topology = topology;
-            this.synchronous = !topology.lab()
-                    .agent(topology.leader())
-                    .status()
-                    .synchronous()
-                    .isEmpty();
-            this.strict = Files.readAllLines(
-                            topology.lab().host(topology.leader()).etc("mfsha.cfg"))
-                    .contains("SYNCHRONOUS = strict");
+            boolean plain = topology.lab().spec().bare();
+            this.synchronous = !plain
+                    && !topology.lab()
+                            .agent(topology.leader())
+                            .status()
+                            .synchronous()
+                            .isEmpty();
+            this.strict = !plain
+                    && Files.readAllLines(topology.lab().host(topology.leader()).etc("mfsha.cfg"))
+                            .contains("SYNCHRONOUS = strict");
             this.originNanos = System.nanoTime();
         }
 
@@ -243,6 +270,7 @@ final class ChaosRun implements AutoCloseable {
                     System.nanoTime(),
                     synchronous,
                     strict,
+                    topology.lab().chunkserverHosts().contains(topology.host(Role.LEADER)),
                     powerOffs));
         }
 

@@ -1,16 +1,26 @@
 package org.mfsha.lab.experiment;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Parallel;
 
 /**
  * A fault that can be injected into a cluster and reverted later. All random parameters are chosen before it is
@@ -21,7 +31,15 @@ import org.mfsha.lab.system.Await;
  * @param revert reverts the fault, even if it was only partly injected, and restarts the processes that it stopped
  */
 record Fault(String description, FaultAction inject, FaultAction revert) {
+    /** The description of {@link #switchover}. */
+    static final String SWITCHOVER = "switchover from LEADER to STANDBY";
+
     private static final int DOUBLINGS = 12;
+    private static final int PURGED_FILES = 4;
+    private static final int CHUNKS_PER_PURGED_FILE = 1000;
+    private static final Duration PURGE_TIMEOUT = Duration.ofMinutes(3);
+    private static final long CHUNK_BYTES = 64L << 20;
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     /** The action that injects or reverts a fault. */
     interface FaultAction {
@@ -114,12 +132,66 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
                 _ -> {});
     }
 
-    /** Requests a planned switchover, as an operator would. This is not a failure, and there is nothing to revert. */
+    /**
+     * Requests a planned switchover, as an operator would, or restarts a plain mfsmaster. This is not a failure, and
+     * there is nothing to revert.
+     */
     static Fault switchover() {
-        return new Fault(
-                "switchover from LEADER to STANDBY",
-                topology -> topology.lab().switchover(Optional.of(topology.standby())),
-                _ -> {});
+        return step(SWITCHOVER, topology -> {
+            if (topology.lab().spec().bare()) {
+                Host host = topology.host(Role.LEADER);
+                String program = host.moosefs().program("mfsmaster").toString();
+                topology.run(
+                        Role.LEADER, program, "-c", host.etc("mfsmaster.cfg").toString(), "stop");
+                Await.until(
+                        "the exit of mfsmaster",
+                        STOP_TIMEOUT,
+                        () -> topology.lab()
+                                .processes(host.name(), ProcessSelector.MFSMASTER)
+                                .isEmpty());
+                topology.lab().start(host.name());
+            } else {
+                topology.lab().switchover(Optional.of(topology.standby()));
+            }
+        });
+    }
+
+    /** Returns a part of a fault that needs no reverting. */
+    static Fault step(String description, FaultAction action) {
+        return new Fault(description, action, _ -> {});
+    }
+
+    /** Returns a part of a fault that only waits. */
+    static Fault delay(long millis) {
+        return step(millis + " ms pass", _ -> TimeUnit.MILLISECONDS.sleep(millis));
+    }
+
+    /**
+     * Creates sparse files, and purges them. The chunk loop of mfsmaster then deletes their chunks at an even rate for
+     * five minutes ({@code CHUNKS_LOOP_MIN_TIME}).
+     */
+    static Fault purge() {
+        return step(PURGED_FILES * CHUNKS_PER_PURGED_FILE + " chunks are purged", topology -> {
+            Path mount = topology.lab().mount(topology.name(Role.CLIENT));
+            List<Path> files = IntStream.range(0, PURGED_FILES)
+                    .mapToObj(number -> mount.resolve("purged" + number))
+                    .toList();
+            Await.within("the files to purge", PURGE_TIMEOUT, () -> Parallel.collect(files, Fault::createSparse));
+            for (Path file : files) {
+                // A removal alone would leave the chunks in the trash, or with a file that still counts as open.
+                Files.write(file, new byte[0]);
+                Files.delete(file);
+            }
+        });
+    }
+
+    private static List<Path> createSparse(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            for (long chunk = 0; chunk < CHUNKS_PER_PURGED_FILE; chunk++) {
+                file.write(ByteBuffer.wrap(new byte[] {1}), chunk * CHUNK_BYTES);
+            }
+        }
+        return List.of(path);
     }
 
     /**

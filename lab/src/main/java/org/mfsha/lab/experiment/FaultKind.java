@@ -26,12 +26,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.mfsha.lab.HostFaults;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.ProcessSelector.Named;
 import org.mfsha.lab.SurplusCopies;
+import org.mfsha.lab.experiment.MovingService.Departure;
 import org.mfsha.lab.experiment.Topology.Role;
 
 /**
@@ -90,6 +92,14 @@ enum FaultKind {
     MASTER_KILLED_WITH_SLOW_DISKS(LEADER, false, NOTHING, TWO_TAKEOVERS, 1500, 3000, FaultKind::slowElection),
     MASTER_KILLED_WITH_WRONG_CLOCK(LEADER, false, NOTHING, TAKEOVER, 1500, 3000, FaultKind::wrongClock),
     HOST_LOST_WHILE_DELETING(LEADER, true, AT_FAULT_START, TAKEOVER, 1000, 3000, FaultKind::slowDeletions),
+    AGENT_FROZEN_WHILE_PURGING(LEADER, true, AT_FAULT_START, TAKEOVER, 1500, 2500, FaultKind::freezeWhilePurging),
+    SWITCHOVER_WITHOUT_CHUNKSERVERS(role -> NetworkFaults.cutChunkserverPath(role, true)),
+    SWITCHOVER_WITHOUT_ONE_CHUNKSERVER(role -> NetworkFaults.cutChunkserverPath(role, false)),
+    SWITCHOVER_WITHOUT_CLIENTS(NetworkFaults::cutClientPath),
+    /** This kind and the next two interrupt a {@link MovingService}; see {@link #departure}. */
+    HOST_LOST_WITH_SERVICE(LEADER, true, UNREPLICATED, TAKEOVER, 2000, 3000, Fault::powerLoss),
+    HOST_LOST_AFTER_CLIENT_LEFT(LEADER, true, UNREPLICATED, TAKEOVER, 1000, 3000, Fault::powerLoss),
+    SWITCHOVER_AFTER_CLIENT_DIED(LEADER, false, NOTHING, TAKEOVER, 500, 1500, _ -> Fault.switchover()),
     STANDBY_DISK_SLOW(STANDBY, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     WITNESS_DISK_SLOW(WITNESS, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
@@ -214,6 +224,41 @@ enum FaultKind {
         this(LEADER, true, loss, PAUSE_AND_TAKEOVER, 500, 3000, (_, random) -> powerCut.apply(random));
     }
 
+    /** Creates a kind in which the leader loses one network path, and a switchover follows 2 s later. */
+    FaultKind(FixedFaultFactory path) {
+        this(
+                LEADER,
+                false,
+                NOTHING,
+                PAUSE_AND_TAKEOVER,
+                0,
+                500,
+                role -> path.create(role).and(Fault.delay(2000)).and(Fault.switchover()));
+    }
+
+    /** Returns how a service loses its mount at this fault, or empty if the round has no such service. */
+    Optional<Departure> departure() {
+        return switch (this) {
+            case HOST_LOST_WITH_SERVICE -> Optional.of(Departure.WITH_LEADER);
+            case HOST_LOST_AFTER_CLIENT_LEFT -> Optional.of(Departure.UNMOUNTED);
+            case SWITCHOVER_AFTER_CLIENT_DIED -> Optional.of(Departure.KILLED);
+            default -> Optional.empty();
+        };
+    }
+
+    /** Returns whether the fault is a crash or a restart of a plain mfsmaster, which replaces a switchover. */
+    boolean supportsPlainMooseFs() {
+        return switch (this) {
+            case MASTER_KILLED,
+                    HOST_LOST,
+                    SWITCHOVER,
+                    SWITCHOVER_WITHOUT_CHUNKSERVERS,
+                    SWITCHOVER_WITHOUT_ONE_CHUNKSERVER,
+                    SWITCHOVER_WITHOUT_CLIENTS -> true;
+            default -> departure().isPresent();
+        };
+    }
+
     /** Creates a fault of this kind with random parameters. */
     Fault createFault(SplittableRandom random) {
         return factory.create(role, random);
@@ -273,6 +318,8 @@ enum FaultKind {
                         && (this == EVERYTHING_KILLED
                                 || this == HOST_LOST
                                 || this == HOST_LOST_WHILE_DELETING
+                                || this == HOST_LOST_WITH_SERVICE
+                                || this == HOST_LOST_AFTER_CLIENT_LEFT
                                 || this == STANDBY_LOST
                                 || this == HOST_LOST_DURING_COMMAND
                                 || this == STANDBY_LOST_DURING_COMMAND
@@ -335,6 +382,10 @@ enum FaultKind {
                         topology -> new SurplusCopies(topology.lab()).startDeleting(delay),
                         _ -> {}) // The check at the end of the round makes the disks fast again.
                 .and(Fault.powerLoss(role));
+    }
+
+    private static Fault freezeWhilePurging(Role role) {
+        return Fault.purge().and(Fault.freeze(role, AGENT));
     }
 
     private static Fault killAllAgents(Role role) {

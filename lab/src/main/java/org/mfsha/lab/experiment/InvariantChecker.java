@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.Workload;
 
 /** Checks the observations of a round against mfsha's guarantees and returns the violations. */
 final class InvariantChecker {
@@ -22,9 +24,20 @@ final class InvariantChecker {
      * caches the inode, so the application gets a stale handle or a missing file. If the new master reuses the inode
      * number of a lost directory for another directory, the kernel treats them as the same and reports that it already
      * exists. A write to a lost inode fails with a bad descriptor (write_worker in writedata.c, 3.0.117).
+     * After a lost removal, the directory is not empty.
      */
-    private static final List<String> LOST_INODE_ERRORS =
-            List.of("FileAlreadyExistsException", "NoSuchFileException", "Stale file handle", "Bad file descriptor");
+    private static final List<String> LOST_INODE_ERRORS = List.of(
+            "FileAlreadyExistsException",
+            "NoSuchFileException",
+            "Stale file handle",
+            "Bad file descriptor",
+            "DirectoryNotEmptyException");
+
+    /** mfsmakesnapshot reports this if the master changes between its queries (docs/reference/moosefs-defects.md). */
+    private static final String MASTER_CHANGED = "different master process id";
+
+    /** The proxy may refuse requests as possibly resent in one of this many takeovers. */
+    private static final int TAKEOVERS_PER_REFUSAL = 20;
 
     private InvariantChecker() {}
 
@@ -63,26 +76,44 @@ final class InvariantChecker {
     }
 
     /**
-     * Returns all invariant violations in a round of a chaos run.
-     *
-     * @param replayMillis the time that an mfsmaster starting from disk needs to replay earlier bulk operations
+     * Returns the lost operations, the damaged chunks, and the errors that no guarantee permits. These rules also apply
+     * to plain MooseFS.
      */
-    static List<Violation> violations(Observation observation, long replayMillis) {
-        return violations(observation, replayMillis, List.of());
-    }
-
-    /**
-     * Also checks the errors of the mounts on the candidates. No outage bound applies to these mounts, because faults
-     * freeze or isolate their hosts.
-     */
-    static List<Violation> violations(Observation observation, long replayMillis, List<String> localErrors) {
+    static List<Violation> dataViolations(Observation observation) {
         List<Violation> violations = checkGuarantees(
                 observation.startNanos(),
                 observation.missing(),
                 observation.lockViolations(),
-                Stream.concat(observation.combinedStats().errors().stream(), localErrors.stream())
+                observation.jobs().failures().stream()
+                        .filter(error -> !observation.refusals().contains(error) && !error.contains(MASTER_CHANGED))
                         .toList(),
                 lost -> isPermittedLoss(lost, observation));
+        observation.damagedChunks().forEach(chunk -> violations.add(new Violation(Rule.CHUNKS_ARE_INTACT, chunk)));
+        return violations;
+    }
+
+    /**
+     * Checks the frequency of refusals in a run. One more is permitted, because it can occur in the first takeovers.
+     *
+     * @param rounds the number of rounds so far in which the proxy refused a request as possibly resent
+     */
+    static Optional<Violation> checkRefusals(long rounds, long takeovers) {
+        return rounds <= 1 + takeovers / TAKEOVERS_PER_REFUSAL
+                ? Optional.empty()
+                : Optional.of(new Violation(
+                        Rule.REFUSALS_ARE_RARE,
+                        "EIO in " + rounds + " of " + takeovers + " takeovers, expected in at most 1 of "
+                                + TAKEOVERS_PER_REFUSAL));
+    }
+
+    /**
+     * Returns all invariant violations in a round of a chaos run. No outage bound applies to the mounts on the
+     * candidates, because faults freeze or isolate their hosts.
+     *
+     * @param replayMillis the time that an mfsmaster starting from disk needs to replay earlier bulk operations
+     */
+    static List<Violation> violations(Observation observation, long replayMillis) {
+        List<Violation> violations = dataViolations(observation);
         checkSingleMaster(observation, violations);
         boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
         long metadataMillis = OutageBounds.metadataMillis(observation.faults(), hadTakeover, replayMillis);
@@ -100,6 +131,14 @@ final class InvariantChecker {
                     slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
         }
         checkSlowestOperation(observation.locks(), metadataMillis, violations);
+        observation.jobs().slowestMillis().forEach((job, millis) -> {
+            String subject = "an operation of the job " + job + " took ";
+            if (job.startsWith(Workload.UNRELATED + "client")) {
+                checkBound(subject, millis * 1_000_000, metadataMillis, violations);
+            } else if (job.equals(Workload.UNRELATED + MovingService.NAME)) {
+                checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
+            }
+        });
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.
     }
 

@@ -1,7 +1,6 @@
 package org.mfsha.lab.experiment;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
@@ -14,7 +13,7 @@ import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 
-/** Runs a slow data load through a mount on a candidate, and verifies the data through client1. Not thread-safe. */
+/** Runs a slow data load and an unrelated job through a mount on a candidate. Not thread-safe. */
 final class LocalClient implements AutoCloseable {
     private static final ProcessSelector MFSMOUNT = new ProcessSelector.Named("mfsmount");
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(100);
@@ -28,7 +27,6 @@ final class LocalClient implements AutoCloseable {
     private Lab.TemporaryMount mount;
     private Workload workload;
     private int mountCount;
-    private long checkedNanos;
 
     LocalClient(Lab lab, String host, long seed, Consumer<Completion> history)
             throws IOException, InterruptedException, TimeoutException {
@@ -40,23 +38,19 @@ final class LocalClient implements AutoCloseable {
     }
 
     private void start() throws IOException, InterruptedException, TimeoutException {
-        Path other = lab.mount("client1");
-        checkedNanos = System.nanoTime();
+        long startNanos = System.nanoTime();
         mount = lab.mountTemporarily(host);
-        workload = Workload.dataOnly(mount.path(), other, host + "-" + ++mountCount, seed, OPERATION_INTERVAL, history);
-        workload.awaitProgress(checkedNanos, PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
+        workload = Workload.dataOnly(lab, mount.path(), host + "." + ++mountCount, seed, OPERATION_INTERVAL, history);
+        workload.awaitProgress(startNanos, PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
     }
 
     /**
-     * Verifies all acknowledged operations. If the mount was killed with its host, replaces the mount and discards its
-     * errors.
+     * Verifies all acknowledged operations. If the mount was killed with its host, replaces the mount.
      *
      * @param hostKilled whether a fault killed all processes of this host since the previous call
-     * @param errors receives the errors that the application got since the previous call
      * @throws LabException if mfsmount has exited although its host was not killed
      */
-    List<Anomaly> verify(boolean hostKilled, List<String> errors)
-            throws IOException, InterruptedException, TimeoutException {
+    List<Anomaly> verify(boolean hostKilled) throws IOException, InterruptedException, TimeoutException {
         if (!hostKilled) {
             Lab.requireMatch(lab.processes(host, MFSMOUNT).size(), MFSMOUNT, host);
             workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
@@ -70,10 +64,7 @@ final class LocalClient implements AutoCloseable {
             mount.close();
             start();
         } else {
-            long now = System.nanoTime();
-            errors.addAll(workload.dataStats(checkedNanos, now).errors());
-            workload.discardBefore(now);
-            checkedNanos = now;
+            workload.discardBefore(System.nanoTime());
         }
         return missing;
     }

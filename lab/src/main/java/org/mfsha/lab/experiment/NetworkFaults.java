@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.experiment.Topology.Role;
@@ -84,6 +85,32 @@ final class NetworkFaults {
                 role,
                 "is partitioned from the clients and chunkservers, but not from the other agents",
                 topology -> dropRulesBothWays(topology, role, false));
+    }
+
+    /** Blocks mfsmaster's connections with all chunkservers, or with only the first one. */
+    static Fault cutChunkserverPath(Role role, boolean all) {
+        return filter(role, "loses the path to " + (all ? "all chunkservers" : Role.CHUNKSERVER), topology -> {
+            Lab lab = topology.lab();
+            return dropRulesForPort(
+                    lab.spec().ports().chunkservers(),
+                    all ? lab.chunkserverHosts() : List.of(topology.host(Role.CHUNKSERVER)));
+        });
+    }
+
+    /** Blocks mfsmaster's connections with the mounts on the clients. */
+    static Fault cutClientPath(Role role) {
+        return filter(
+                role,
+                "loses the path to the clients",
+                topology -> dropRulesForPort(
+                        topology.lab().spec().ports().clients(), topology.lab().hosts(HostKind.CLIENT)));
+    }
+
+    private static List<String> dropRulesForPort(int port, List<Host> peers) {
+        String addresses = peers.stream().map(Host::address).collect(Collectors.joining(", ", "{ ", " }"));
+        return List.of(
+                "input ip saddr " + addresses + " tcp dport " + port,
+                "output ip daddr " + addresses + " tcp sport " + port);
     }
 
     private static List<String> dropRulesBothWays(Topology topology, Role role, boolean agents) throws LabException {

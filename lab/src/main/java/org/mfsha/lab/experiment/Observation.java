@@ -4,10 +4,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.JobRecorder.Jobs;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
+import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.Workload;
 
 /**
  * The observations of one round, from its start until the workload has been verified. Times are values of
@@ -20,6 +23,9 @@ import org.mfsha.lab.load.LoadStats;
  *     completed while the verification waited for them; otherwise empty
  * @param missing the acknowledged operations that were lost
  * @param lockViolations the locks that were granted to a client while another client held them
+ * @param damagedChunks the chunks whose copies on the disks are missing or differ
+ * @param jobs the errors and delays on all mounts since the previous round
+ * @param refusals the messages of the errors that the takeover history names as refusals of possibly resent requests
  */
 record Observation(
         List<InjectedFault> faults,
@@ -30,6 +36,9 @@ record Observation(
         List<SlowOperation> slowDataOperations,
         List<Anomaly> missing,
         List<Anomaly> lockViolations,
+        List<String> damagedChunks,
+        Jobs jobs,
+        List<String> refusals,
         LeaderHistory leaderHistory,
         ObservedMasters observedMasters) {
     /**
@@ -40,6 +49,7 @@ record Observation(
      * @param revertedNanos when the fault had been reverted
      * @param synchronous whether the leader listed a synchronous standby just before the round
      * @param strict whether clients wait while there is none
+     * @param converged whether the candidates are also chunkservers
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
     record InjectedFault(
@@ -49,7 +59,14 @@ record Observation(
             long revertedNanos,
             boolean synchronous,
             boolean strict,
-            List<Long> powerOffNanos) {}
+            boolean converged,
+            List<Long> powerOffNanos) {
+        /** Returns whether a chunkserver may be unavailable during the fault. */
+        boolean disablesChunkserver() {
+            FaultKind kind = planned.kind();
+            return kind.disablesChunkserver() || (converged && (kind.role == Role.LEADER || kind.role == Role.STANDBY));
+        }
+    }
 
     /**
      * A data operation that may have exceeded its bound.
@@ -104,6 +121,13 @@ record Observation(
         List<Anomaly> lost =
                 Stream.concat(missing.stream(), lockViolations.stream()).toList();
         return new RoundResult(steps, description, metadata, data, combinedStats(), lost, violations)
+                .with("errors", jobs.errors().size())
+                .with("errors_by_errno", jobs.errorsByErrno())
+                .with("refusals", refusals)
+                .with("damaged_chunks", damagedChunks)
+                .with("slowest_by_job_ms", jobs.slowestMillis())
+                .with("worst_operation_ms", jobs.slowestMillis(""))
+                .with("unrelated_operation_ms", jobs.slowestMillis(Workload.UNRELATED))
                 .with("faults", faults.size())
                 .with("takeovers", takeovers)
                 // Unnecessary takeovers do little harm, but should not occur.

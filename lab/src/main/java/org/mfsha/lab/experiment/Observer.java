@@ -25,6 +25,7 @@ import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.control.AgentClient;
 import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.JobRecorder.Jobs;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
@@ -33,6 +34,8 @@ import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.ErrnoNames;
+import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.LockContentionLoad;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
@@ -43,6 +46,7 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  * packet capture and the agents' takeover history. Not thread-safe.
  */
 final class Observer implements AutoCloseable {
+    private static final String NAME = "chaos";
     private static final int WARM_UP_OPERATIONS = 100;
     private static final int PROGRESS_OPERATIONS = 30;
     private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
@@ -51,6 +55,11 @@ final class Observer implements AutoCloseable {
 
     /** Covers waiting for pending operations and reading the files. */
     private static final Duration VERIFY_TIMEOUT = HUNG_OPERATION_TIMEOUT.plusMinutes(1);
+
+    /** The time in which a chunk must be repaired, after all chunkservers have connected. */
+    private static final Duration REPAIR_TIMEOUT = Duration.ofMinutes(1);
+
+    private static final Set<Kind> REMOVALS = Set.of(Kind.RENAME, Kind.UNLINK, Kind.RMDIR);
 
     /** Throttles the workload. The machine has few CPUs, and a chaos run does not measure throughput. */
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(12);
@@ -63,7 +72,8 @@ final class Observer implements AutoCloseable {
     private final Workload workload;
     private final LockContentionLoad locks;
     private final Map<String, LocalClient> localClients = new TreeMap<>();
-    private final List<String> localErrors = new ArrayList<>();
+    private final JobRecorder jobs = new JobRecorder();
+    private final Consumer<Completion> recorders;
     private int reportedConcurrentMasters;
     private int reportedServers;
 
@@ -78,12 +88,18 @@ final class Observer implements AutoCloseable {
         Path second = lab.mount("client2");
         history = new HistoryFile(output.resolve("history.tsv"));
         monitor = SplitBrainMonitor.start(lab, output.resolve("wire.txt"), POLL_INTERVAL);
-        workload = Workload.standard(lab, "chaos", seed, OPERATION_INTERVAL, history);
-        locks = new LockContentionLoad(first, second, "chaos", history);
+        recorders = history.andThen(jobs);
+        workload = Workload.site(lab, NAME, seed, OPERATION_INTERVAL, recorders);
+        locks = new LockContentionLoad(first, second, NAME, recorders);
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
-            localClients.put(host.name(), new LocalClient(lab, host.name(), seed, history));
+            localClients.put(host.name(), new LocalClient(lab, host.name(), seed, recorders));
         }
         workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, PROGRESS_TIMEOUT);
+    }
+
+    /** Continues a service after its fault. Returns the lines that it has lost, for {@link #observe}. */
+    List<Anomaly> move(MovingService service) throws IOException, InterruptedException, TimeoutException {
+        return service.moveAndVerify(recorders);
     }
 
     /**
@@ -93,23 +109,36 @@ final class Observer implements AutoCloseable {
      * @param steadyStateNanos when the cluster was back in a steady state
      * @param before the topology before the round
      * @param leader the current leader
+     * @param serviceLosses see {@link #move}
      */
-    Observation observe(List<InjectedFault> faults, long steadyStateNanos, Topology before, String leader)
+    Observation observe(
+            List<InjectedFault> faults,
+            long steadyStateNanos,
+            Topology before,
+            String leader,
+            List<Anomaly> serviceLosses)
             throws IOException, InterruptedException, TimeoutException {
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, PROGRESS_TIMEOUT);
         long start = faults.getFirst().startNanos();
         long end = System.nanoTime();
-        // The reads of the verification may hang.
-        List<Anomaly> missing = new ArrayList<>(
-                Await.within("verification", VERIFY_TIMEOUT, () -> workload.verify(HUNG_OPERATION_TIMEOUT)));
+        List<String> damagedChunks = workload.findDamagedChunks(NAME, REPAIR_TIMEOUT);
+        List<Anomaly> missing = new ArrayList<>(serviceLosses);
+        if (damagedChunks.isEmpty()) { // Otherwise the applications and the verification would hang on these chunks.
+            missing.addAll(Await.within("verification", VERIFY_TIMEOUT, () -> workload.verify(HUNG_OPERATION_TIMEOUT)));
+        }
         List<SlowOperation> slowOperations =
                 faults.stream().anyMatch(OutageBounds::mayOrphanChunkLock) ? slowDataOperations(start) : List.of();
         for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
             boolean killed =
                     faults.stream().anyMatch(fault -> fault.planned().kind().killsHost(role));
             missing.addAll(
-                    Objects.requireNonNull(localClients.get(before.name(role))).verify(killed, localErrors));
+                    Objects.requireNonNull(localClients.get(before.name(role))).verify(killed));
+            if (killed) {
+                jobs.discard(before.name(role));
+            }
         }
+        Jobs applications = jobs.take();
+        List<String> refusals = refusals(applications, before, leader);
         Observation observation = new Observation(
                 faults,
                 steadyStateNanos,
@@ -119,6 +148,9 @@ final class Observer implements AutoCloseable {
                 slowOperations,
                 missing,
                 locks.takeViolations(),
+                damagedChunks,
+                applications,
+                refusals,
                 awaitLeaderHistory(before, leader),
                 takeObservedMasters());
         workload.discardBefore(end);
@@ -126,7 +158,35 @@ final class Observer implements AutoCloseable {
         return observation;
     }
 
-    /** Each file of the workload has only one chunk, so an inode identifies a chunk. */
+    /** Returns the removals that failed with EIO, and whose directory the takeover history names for that. */
+    private List<String> refusals(Jobs applications, Topology before, String leader)
+            throws IOException, InterruptedException, TimeoutException {
+        List<String> refusals = new ArrayList<>();
+        for (Completion error : applications.errors()) {
+            if (REMOVALS.contains(error.operation().kind())
+                    && ErrnoNames.in(error.detail()).equals(Optional.of("EIO"))
+                    && !lab.spec().bare()) {
+                Path directory =
+                        lab.mount("client1").resolve(error.operation().path()).resolveSibling(".");
+                String request = "removal in inode " + Files.getAttribute(directory, "unix:ino") + " ";
+                try {
+                    // The history has the requests only after the recovery, which may wait for an absent mount.
+                    Await.until(
+                            "the " + request,
+                            HUNG_OPERATION_TIMEOUT,
+                            () -> queryLeaderHistory(before, leader).takeovers().stream()
+                                    .flatMap(takeover -> takeover.refusedRequests().stream())
+                                    .anyMatch(refused -> refused.startsWith(request)));
+                    refusals.add(error.message());
+                } catch (TimeoutException _) {
+                    // The error remains unexplained, which is a violation.
+                }
+            }
+        }
+        return refusals;
+    }
+
+    /** Each file of the data and append loads has only one chunk, so an inode identifies a chunk. */
     private List<SlowOperation> slowDataOperations(long startNanos) throws IOException, InterruptedException {
         long now = System.nanoTime();
         long startEpochMillis = System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(now - startNanos);
@@ -172,7 +232,7 @@ final class Observer implements AutoCloseable {
     private LeaderHistory queryLeaderHistory(Topology before, String leader) throws IOException {
         TreeMap<Long, TakeoverInfo> byEpoch = new TreeMap<>();
         Set<String> lostPaths = new HashSet<>();
-        for (Host host : lab.hosts(HostKind.CANDIDATE)) {
+        for (Host host : lab.spec().bare() ? List.<Host>of() : lab.hosts(HostKind.CANDIDATE)) {
             AgentClient agent = lab.agent(host.name());
             for (TakeoverInfo takeover : agent.history()) {
                 if (takeover.epoch() > before.epoch()) {
@@ -215,13 +275,6 @@ final class Observer implements AutoCloseable {
         reportedConcurrentMasters = concurrentMasters.size();
         reportedServers = servers.size();
         return observed;
-    }
-
-    /** Returns the errors of the candidates' own mounts that were found since the previous call. */
-    List<String> takeLocalErrors() {
-        List<String> errors = List.copyOf(localErrors);
-        localErrors.clear();
-        return errors;
     }
 
     /** Returns the counts of appended lines that were verified since the previous call. */

@@ -108,6 +108,9 @@ final class OutageBounds {
     static final long LAST_LEASE_NANOS =
             TimeUnit.MILLISECONDS.toNanos(LEASE_MILLIS + MARGIN_MILLIS) + REPLY_LATENCY_NANOS;
 
+    /** A job that starts after a takeover may wait this long for other applications on its mount. */
+    static final long UNRELATED_MILLIS = 5000;
+
     /** An operation that takes longer than this counts as hung, regardless of the fault. */
     static final long HUNG_OPERATION_MILLIS = CHUNK_LOCK_MILLIS + 30_000;
 
@@ -141,7 +144,7 @@ final class OutageBounds {
      */
     static long dataMillis(List<InjectedFault> faults, boolean hadTakeover, long replayMillis) {
         long chunkservers = faults.stream()
-                .filter(fault -> fault.planned().kind().disablesChunkserver())
+                .filter(InjectedFault::disablesChunkserver)
                 .mapToLong(fault -> durationMillis(fault) + NO_COPIES_MILLIS)
                 .sum();
         return metadataMillis(faults, hadTakeover, replayMillis)

@@ -1,5 +1,7 @@
 package org.mfsha.lab.experiment;
 
+import static org.mfsha.lab.experiment.Fault.delay;
+import static org.mfsha.lab.experiment.Fault.step;
 import static org.mfsha.lab.experiment.Topology.Role.LEADER;
 import static org.mfsha.lab.experiment.Topology.Role.STANDBY;
 import static org.mfsha.lab.experiment.Topology.Role.WITNESS;
@@ -120,14 +122,6 @@ final class PowerFaults {
                 topology.lab().powerOn(topology.name(role));
             }
         });
-    }
-
-    private static Fault delay(long millis) {
-        return step(millis + " ms pass", _ -> TimeUnit.MILLISECONDS.sleep(millis));
-    }
-
-    private static Fault step(String description, Fault.FaultAction action) {
-        return new Fault(description, action, _ -> {});
     }
 
     private static List<Role> shuffled(SplittableRandom random) {

@@ -8,6 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -63,7 +65,10 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
         return steps;
     }
 
-    /** Sums numbers, counts list elements and computes the percentiles of durations. Text values are omitted. */
+    /**
+     * Sums numbers, counts list elements and computes the percentiles of durations. Text values are omitted.
+     * A map has the sum for each key, or the maximum if its values are durations.
+     */
     private static Map<String, Object> statistics(List<RoundResult> results) {
         Map<String, Object> statistics = new LinkedHashMap<>(Map.of("runs", results.size()));
         results.stream()
@@ -74,7 +79,9 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                             .map(result -> result.metrics().get(name))
                             .filter(Objects::nonNull)
                             .toList();
-                    if (name.endsWith("_ms")) {
+                    if (values.getFirst() instanceof Map) {
+                        statistics.put(name, merge(values, name.endsWith("_ms") ? Math::max : Long::sum));
+                    } else if (name.endsWith("_ms")) {
                         statistics.put(
                                 name,
                                 Percentiles.of(values.stream()
@@ -89,6 +96,14 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                     }
                 });
         return statistics;
+    }
+
+    private static Map<String, Long> merge(List<Object> maps, BinaryOperator<Long> operator) {
+        Map<String, Long> merged = new TreeMap<>();
+        for (Object map : maps) {
+            ((Map<?, ?>) map).forEach((key, value) -> merged.merge(key.toString(), (Long) value, operator));
+        }
+        return merged;
     }
 
     private static Stream<Number> numbers(Object value) {

@@ -59,11 +59,17 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
 
     /**
      * Waits until the cluster has recovered: the leader is serving, every other candidate is a hot standby, and every
-     * chunkserver is connected.
+     * chunkserver is connected. Plain MooseFS always has its master on the first candidate.
      */
     static Topology awaitSteadyState(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
         return Await.value("a leader, hot standbys and all chunkservers", timeout, () -> {
+            if (lab.spec().bare()) {
+                String master = lab.hosts().getFirst().name();
+                return allChunkserversConnected(lab)
+                        ? Optional.of(new Topology(lab, master, lab.otherCandidate(master), 0))
+                        : Optional.empty();
+            }
             Optional<AgentStatus> leader = lab.leader()
                     .filter(status -> status.leaseRemainingMillis() > 0
                             && status.nodes().stream().allMatch(node -> isHealthy(status, node)));
@@ -94,7 +100,7 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
     }
 
     private static boolean allChunkserversConnected(Lab lab) throws IOException {
-        for (Host host : lab.hosts(HostKind.CHUNKSERVER)) {
+        for (Host host : lab.chunkserverHosts()) {
             List<HostProcess> running = lab.processes(host.name(), CHUNKSERVER);
             if (running.isEmpty()
                     || !HostProcess.isConnected(

@@ -10,6 +10,8 @@ record Violation(Rule rule, String detail) {
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
         IDS_ARE_UNIQUE("inode number issued twice"),
         COPIES_MATCH_DISKS("chunk copy that is missing on the disks"),
+        CHUNKS_ARE_INTACT("damaged chunk"),
+        REFUSALS_ARE_RARE("too many requests refused as resent"),
         NO_INCIDENTS("mfsmaster or the recovery proxy failed"),
         SINGLE_MASTER("two masters"),
         MONITOR_SEES_LEADER("the split-brain monitor did not see the leader"),

@@ -14,6 +14,8 @@
  * its {@code Schedule}, with the loss and outage that each may cause. {@code ChaosRun} executes the schedule: it waits
  * for a steady state ({@code Topology}), injects a round of faults, waits for a steady state again, and collects the
  * workload's results, the packet capture and the agents' history ({@code Observer}, {@code Observation}).
+ * {@code JobRecorder} collects the errors and delays on all mounts, and some rounds add a {@code MovingService}. As a
+ * control, the same run can crash and restart a plain mfsmaster.
  *
  * <p>{@code InvariantChecker} checks the invariants and reports each {@code Violation}. In all experiments, no
  * acknowledged operation may be lost, except where the fault permits it, and no application may get an error. A chaos

@@ -29,7 +29,8 @@ import org.mfsha.lab.system.Commands;
 
 /**
  * Appends lines to files opened with {@code O_APPEND}, and checks them through a new mount. For each {@link Style}
- * there is one file with a single writer and one file with a writer on each of two mounts.
+ * there is one file with a single writer and one file with a writer on each of two mounts. A
+ * <em>service</em> instead has twelve files with one writer each, which can move to another mount.
  *
  * <p>A line is <em>acknowledged</em> when its write(2) has returned and a later fsync(2) or close(2) of the same
  * descriptor has succeeded, with no error in between. An acknowledged line must occur exactly once, intact. Any other
@@ -37,6 +38,9 @@ import org.mfsha.lab.system.Commands;
  */
 final class AppendLoad extends Load {
     private static final Duration INTERVAL = Duration.ofMillis(20);
+    /** More than the ten threads of a mount. */
+    private static final int SERVICE_LOGS = 12;
+
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     /** Longer than a chunk lock that a reset connection leaves behind (LOCKTIMEOUT, 120 s, chunks.c, 4.59.2). */
@@ -58,7 +62,6 @@ final class AppendLoad extends Load {
         }
     }
 
-    private final Lab lab;
     private final List<Log> logs = new ArrayList<>();
     private AppendCounts counts = AppendCounts.NONE;
 
@@ -66,15 +69,36 @@ final class AppendLoad extends Load {
     AppendLoad(Lab lab, String directory, LoadBarrier barrier, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
         super(lab.mount("client1"), barrier, observer);
-        this.lab = lab;
+
         List<OperationRunner> mounts = List.of(runner(), new OperationRunner(lab.mount("client2"), ledger()));
         Files.createDirectory(runner().resolve(directory));
-        awaitTwoCopies(runner().resolve(directory + "/probe"));
+        awaitTwoCopies(lab.host("client1"), runner().resolve(directory + "/probe"));
         for (Style style : Style.values()) {
             String name = directory + "/" + style.name().toLowerCase(Locale.ROOT);
             logs.add(new Log(name + "-single", style, List.of(style.fsyncs ? mounts.getFirst() : mounts.getLast())));
             logs.add(new Log(name + "-shared", style, mounts));
         }
+        startWriters(extraDelay);
+    }
+
+    /** Creates the directory and the files of a service, and starts its writers. Most of them never call fsync. */
+    AppendLoad(Path mount, String directory, LoadBarrier barrier) throws IOException {
+        super(mount, barrier, _ -> {});
+        Files.createDirectory(runner().resolve(directory));
+        for (int i = 0; i < SERVICE_LOGS; i++) {
+            logs.add(new Log(directory + "/log" + i, i < 2 ? Style.OPEN_FSYNC : Style.OPEN, List.of(runner())));
+        }
+        startWriters(Duration.ZERO);
+    }
+
+    /** Continues the files of a stopped service through another mount. */
+    AppendLoad(AppendLoad stopped, Path mount, LoadBarrier barrier, Consumer<Completion> observer) {
+        super(mount, barrier, observer);
+        stopped.logs.forEach(log -> logs.add(new Log(log)));
+        startWriters(Duration.ZERO);
+    }
+
+    private void startWriters(Duration extraDelay) {
         for (Log log : logs) {
             for (Writer writer : log.writers) {
                 startWorker(log.name + "-" + writer.number, INTERVAL.plus(extraDelay), writer::iterate, writer::finish);
@@ -88,8 +112,7 @@ final class AppendLoad extends Load {
      * ({@code chunk_unlock} in chunks.c, 4.59.2), and the second writer of a shared file stalls for 30 s without any
      * fault.
      */
-    private void awaitTwoCopies(Path probe) throws IOException, InterruptedException {
-        Host client = lab.host("client1");
+    private static void awaitTwoCopies(Host client, Path probe) throws IOException, InterruptedException {
         List<String> info = List.of(client.moosefs().program("mfsfileinfo").toString(), probe.toString());
         try {
             Await.until("two copies of a new chunk (the append load needs two chunkservers)", START_TIMEOUT, () -> {
@@ -124,18 +147,18 @@ final class AppendLoad extends Load {
      * Closes the descriptors, reads the files through a new mount and returns the defects not reported before. The
      * writers must be paused. A file with an operation in progress is skipped.
      */
-    List<Anomaly> check() throws IOException, InterruptedException {
+    List<Anomaly> check(Path newMount) throws IOException, InterruptedException {
         Set<String> busy = ledger().inFlight().stream().map(FileOperation::path).collect(Collectors.toSet());
         List<Log> idle =
                 logs.stream().filter(log -> !busy.contains(log.file().path())).toList();
         try {
-            return Await.within("check of the appended files", CHECK_TIMEOUT, () -> check(idle));
+            return Await.within("check of the appended files", CHECK_TIMEOUT, () -> check(newMount, idle));
         } catch (TimeoutException timeout) {
             throw new LabException(timeout.getMessage(), timeout);
         }
     }
 
-    private List<Anomaly> check(List<Log> idle) throws IOException, InterruptedException {
+    private List<Anomaly> check(Path newMount, List<Log> idle) throws IOException {
         // Concurrently, because one writer's close waits for the chunk lock of the other writer.
         List<CompletableFuture<Void>> closing = idle.stream()
                 .flatMap(log -> log.writers.stream())
@@ -144,17 +167,16 @@ final class AppendLoad extends Load {
                 .toList();
         closing.forEach(CompletableFuture::join);
         List<Anomaly> findings = new ArrayList<>(ledger().takeAnomalies());
-        try (Lab.TemporaryMount cold = lab.mountTemporarily("client2")) {
-            for (Log log : idle) {
-                // A later takeover could damage a file that was intact at its own check.
-                for (AppendedFile file : log.files) {
-                    AppendedFile.Report report = file.check(read(cold.path().resolve(file.path())));
-                    findings.addAll(report.findings());
-                    addCounts(report.counts());
-                }
-                // The check's session keeps the file open and then exits, so the next takeover would wait for it.
-                log.startFile();
+
+        for (Log log : idle) {
+            // A later takeover could damage a file that was intact at its own check.
+            for (AppendedFile file : log.files) {
+                AppendedFile.Report report = file.check(read(newMount.resolve(file.path())));
+                findings.addAll(report.findings());
+                addCounts(report.counts());
             }
+            // The check's session keeps the file open and then exits, so the next takeover would wait for it.
+            log.startFile();
         }
         return findings;
     }
@@ -190,6 +212,13 @@ final class AppendLoad extends Load {
             this.style = style;
             startFile();
             mounts.forEach(mount -> writers.add(new Writer(this, writers.size(), mount)));
+        }
+
+        Log(Log previous) {
+            this.name = previous.name;
+            this.style = previous.style;
+            files.addAll(previous.files);
+            writers.add(new Writer(this, previous.writers.size(), runner()));
         }
 
         void startFile() throws IOException {

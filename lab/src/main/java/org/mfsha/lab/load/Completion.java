@@ -24,4 +24,9 @@ public record Completion(FileOperation operation, long startNanos, long endNanos
     public long nanos() {
         return endNanos - startNanos;
     }
+
+    /** Returns the operation and its error message. */
+    public String message() {
+        return operation + ": " + detail;
+    }
 }

@@ -1,11 +1,7 @@
 package org.mfsha.lab.load;
 
 import java.io.IOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -22,7 +18,7 @@ import org.mfsha.lab.load.FileOperation.Kind;
  * one is full.
  */
 final class DataLoad extends Load {
-    private static final Logger LOG = System.getLogger(DataLoad.class.getName());
+
     private static final int MIN_FILE_BYTES = 4 << 10;
     private static final int MAX_FILE_BYTES = 64 << 10;
     private static final int APPENDED_BYTES = 1 << 10;
@@ -46,14 +42,6 @@ final class DataLoad extends Load {
         startWorker("data-append", INTERVAL.plus(extraDelay), appender::iterate, appender::closeFile);
     }
 
-    private static void write(FileChannel channel, byte[] bytes) throws IOException {
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        while (buffer.hasRemaining()) {
-            channel.write(buffer);
-        }
-        channel.force(true);
-    }
-
     private final class Writer {
         private final SplittableRandom random;
         private final Deque<FileOperation> kept = new ArrayDeque<>();
@@ -68,7 +56,7 @@ final class DataLoad extends Load {
             FileContent content =
                     new FileContent(random.nextLong(), random.nextInt(MIN_FILE_BYTES, MAX_FILE_BYTES + 1), 1);
             FileOperation write = FileOperation.content(Kind.WRITE, path, content);
-            if (create(path) && runner().run(write, () -> write(path, content))) {
+            if (create(path) && write(path, content)) {
                 kept.addLast(write);
                 read(write);
             }
@@ -79,19 +67,8 @@ final class DataLoad extends Load {
             }
         }
 
-        private void write(String path, FileContent content) throws IOException {
-            try (FileChannel channel = FileChannel.open(runner().resolve(path), StandardOpenOption.WRITE)) {
-                DataLoad.write(channel, content.record(0));
-            }
-        }
-
         private void read(FileOperation written) {
-            FileContent content = written.content().orElseThrow();
-            runner().run(FileOperation.content(Kind.READ, written.path(), content), () -> {
-                if (!content.matches(Files.readAllBytes(runner().resolve(written.path())))) {
-                    ledger().reportCorrupt(written.path(), "the application read something else");
-                }
-            });
+            DataLoad.this.read(runner(), written.path(), written.content().orElseThrow());
         }
     }
 
@@ -130,14 +107,7 @@ final class DataLoad extends Load {
         }
 
         void closeFile() {
-            try {
-                if (open.isPresent()) {
-                    open.get().close();
-                }
-            } catch (IOException error) {
-                // Every record was already fsynced, so a failed close does not affect any of them.
-                LOG.log(Level.DEBUG, "could not close " + path, error);
-            }
+            open.ifPresent(file -> closeSynced(file, path));
             open = Optional.empty();
         }
 
@@ -148,7 +118,7 @@ final class DataLoad extends Load {
             }
             FileChannel channel = open.get();
             channel.position((long) APPENDED_BYTES * content.records());
-            write(channel, longer.record(content.records()));
+            writeAndSync(channel, longer.record(content.records()));
         }
     }
 }

@@ -14,6 +14,7 @@ public final class ErrnoNames {
             Map.entry("AccessDeniedException", "EACCES"),
             Map.entry("Operation not permitted", "EPERM"),
             Map.entry("Input/output error", "EIO"),
+            Map.entry("IO error", "EIO"), // from MooseFS's tools
             Map.entry("No such device or address", "ENXIO"),
             Map.entry("No space left on device", "ENOSPC"),
             Map.entry("Bad file descriptor", "EBADF"),

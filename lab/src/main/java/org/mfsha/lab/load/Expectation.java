@@ -38,6 +38,11 @@ record Expectation(
                 pathAcknowledgedNanos);
     }
 
+    /** Returns the expected state of the new path of this file. Wrong content there is a loss of the last write. */
+    Expectation afterRename(Completion completion) {
+        return new Expectation(true, content, cause, acknowledgedNanos, completion.operation(), completion.endNanos());
+    }
+
     /** Returns whether the path must be an empty file. */
     boolean isEmptyFile() {
         return present

@@ -22,6 +22,16 @@ public record FileOperation(Kind kind, String path, Optional<String> target, Opt
         /** Writes at the end of an open file and calls fsync. */
         APPEND,
         READ,
+        /** Like {@link #WRITE}, for a part of a file whose content the ledger does not track. */
+        OVERWRITE,
+        TRUNCATE,
+        /** Creates the path as a snapshot. */
+        SNAPSHOT,
+        SET_CLASS,
+        /** Restores a file from the trash. */
+        UNDELETE,
+        /** Removes a file from the trash. */
+        PURGE,
         /** Tries to acquire a lock. A denied request also counts as success. */
         LOCK,
         UNLOCK

@@ -62,7 +62,7 @@ public final class Ledger {
             return;
         }
         switch (operation.kind()) {
-            case CREATE, MKDIR -> expect(operation.path(), true, completion);
+            case CREATE, MKDIR, SNAPSHOT, UNDELETE -> expect(operation.path(), true, completion);
             case WRITE -> expectContent(completion);
             case APPEND -> {
                 expectContent(completion);
@@ -74,10 +74,15 @@ public final class Ledger {
                 appends.remove(operation.path());
             }
             case RENAME -> {
+                Expectation source = expectations.get(operation.path());
                 expect(operation.path(), false, completion);
-                expect(operation.target().orElseThrow(), true, completion);
+                expect(
+                        operation.target().orElseThrow(),
+                        source != null && source.content().isPresent()
+                                ? source.afterRename(completion)
+                                : Expectation.of(true, completion));
             }
-            case READ, LOCK, UNLOCK -> {}
+            case READ, OVERWRITE, TRUNCATE, SET_CLASS, PURGE, LOCK, UNLOCK -> {}
         }
     }
 

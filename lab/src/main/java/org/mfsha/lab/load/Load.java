@@ -1,7 +1,13 @@
 package org.mfsha.lab.load;
 
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +21,7 @@ import org.mfsha.lab.load.FileOperation.Kind;
  * closed.
  */
 public abstract class Load implements AutoCloseable {
+    private static final Logger LOG = System.getLogger(Load.class.getName());
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final Ledger ledger;
@@ -60,6 +67,41 @@ public abstract class Load implements AutoCloseable {
 
     final boolean mkdir(String path) {
         return runner.run(FileOperation.on(Kind.MKDIR, path), () -> Files.createDirectory(runner.resolve(path)));
+    }
+
+    /** Writes the first record of the content to an existing file, and calls fsync. */
+    final boolean write(String path, FileContent content) {
+        return runner.run(FileOperation.content(Kind.WRITE, path, content), () -> {
+            try (FileChannel channel = FileChannel.open(runner.resolve(path), StandardOpenOption.WRITE)) {
+                writeAndSync(channel, content.record(0));
+            }
+        });
+    }
+
+    static void writeAndSync(FileChannel channel, byte[] bytes) throws IOException {
+        ByteBuffer buffer = ByteBuffer.wrap(bytes);
+        while (buffer.hasRemaining()) {
+            channel.write(buffer);
+        }
+        channel.force(true);
+    }
+
+    /** Closes a file whose acknowledged data has been fsynced, so that a failure does not affect it. */
+    static void closeSynced(FileChannel file, String path) {
+        try {
+            file.close();
+        } catch (IOException error) {
+            LOG.log(Level.DEBUG, "could not close " + path, error);
+        }
+    }
+
+    /** Reads a file through a mount, and reports any other content as a loss. */
+    final boolean read(OperationRunner mount, String path, FileContent content) {
+        return mount.run(FileOperation.content(Kind.READ, path, content), () -> {
+            if (!content.matches(Files.readAllBytes(mount.resolve(path)))) {
+                ledger.reportCorrupt(path, "the application read something else");
+            }
+        });
     }
 
     final boolean remove(Kind kind, String path) {

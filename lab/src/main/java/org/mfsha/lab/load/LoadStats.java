@@ -42,7 +42,7 @@ public record LoadStats(
                     acknowledged++;
                     repeated++;
                 }
-                case FAILED -> errors.add(completion.operation() + ": " + completion.detail());
+                case FAILED -> errors.add(completion.message());
             }
             stall = Math.max(stall, completion.endNanos() - previous);
             previous = Math.max(previous, completion.endNanos());

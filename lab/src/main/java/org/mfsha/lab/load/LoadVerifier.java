@@ -11,44 +11,48 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.lab.system.Parallel;
 
 /**
  * Compares the expected state in a {@link Ledger} with the paths and file contents visible through a mount. The mount
  * should not be the one that the load uses, whose caches may still contain data that the master has lost.
  */
 final class LoadVerifier {
-    private final Path mount;
     private final String directory;
+    private final int depth;
     private long lastVerifiedNanos = System.nanoTime();
 
-    LoadVerifier(Path mount, String directory) {
-        this.mount = mount;
+    LoadVerifier(String directory) {
+        this(directory, Integer.MAX_VALUE);
+    }
+
+    /** @param depth the number of directory levels that the ledger describes */
+    LoadVerifier(String directory, int depth) {
         this.directory = directory;
+        this.depth = depth;
     }
 
     /**
      * Returns the acknowledged operations whose effect is missing, and the paths that exist although they were removed
      * or never created. Each anomaly is reported only once. Paths of operations in flight are skipped.
      */
-    List<Anomaly> run(Ledger ledger) throws IOException {
+    List<Anomaly> run(Path mount, Ledger ledger) throws IOException, InterruptedException {
         List<Anomaly> anomalies = new ArrayList<>(ledger.takeAnomalies());
-        Set<String> paths = listPaths();
+        Set<String> paths = listPaths(mount);
         Set<String> inFlight = pathsOf(ledger.inFlight());
-        Set<String> reported = new HashSet<>();
+        Set<String> reported = ConcurrentHashMap.newKeySet();
         Map<String, Expectation> expectations = ledger.expectations();
-        for (Map.Entry<String, Expectation> entry : expectations.entrySet()) {
+        anomalies.addAll(Parallel.collect(expectations.entrySet(), entry -> {
             String path = entry.getKey();
-            Expectation expected = entry.getValue();
-            if (inFlight.contains(path)) {
-                continue;
-            }
-            checkPath(ledger, path, expected, paths.contains(path)).ifPresent(found -> {
-                reported.add(path);
-                anomalies.add(found);
-            });
-        }
+            Optional<Anomaly> found = inFlight.contains(path)
+                    ? Optional.empty()
+                    : checkPath(mount, ledger, path, entry.getValue(), paths.contains(path));
+            found.ifPresent(_ -> reported.add(path));
+            return found.stream().toList();
+        }));
         for (String name : paths) {
             if (!inFlight.contains(name)
                     && !ledger.isIndeterminate(name)
@@ -75,7 +79,7 @@ final class LoadVerifier {
         return paths;
     }
 
-    private Optional<Anomaly> checkPath(Ledger ledger, String path, Expectation expected, boolean exists)
+    private Optional<Anomaly> checkPath(Path mount, Ledger ledger, String path, Expectation expected, boolean exists)
             throws IOException {
         if (expected.present() != exists) {
             String finding = path + (exists ? " still exists" : " does not exist");
@@ -100,8 +104,8 @@ final class LoadVerifier {
                         + expected.content().get().records() + ")"));
     }
 
-    private Set<String> listPaths() throws IOException {
-        try (Stream<Path> files = Files.walk(mount.resolve(directory))) {
+    private Set<String> listPaths(Path mount) throws IOException {
+        try (Stream<Path> files = Files.walk(mount.resolve(directory), depth)) {
             return files.map(file -> mount.relativize(file).toString()).collect(Collectors.toSet());
         } catch (UncheckedIOException failed) {
             throw new IOException("could not list " + directory, failed.getCause());

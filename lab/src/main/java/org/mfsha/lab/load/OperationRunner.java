@@ -108,11 +108,11 @@ final class OperationRunner {
 
     private boolean hasTakenEffect(FileOperation operation) throws IOException {
         return switch (operation.kind()) {
-            case CREATE, MKDIR -> exists(operation.path());
-            case UNLINK, RMDIR -> !exists(operation.path());
+            case CREATE, MKDIR, SNAPSHOT, UNDELETE -> exists(operation.path());
+            case UNLINK, RMDIR, PURGE -> !exists(operation.path());
             case RENAME ->
                 !exists(operation.path()) && exists(operation.target().orElseThrow());
-            case WRITE, APPEND, READ, LOCK, UNLOCK -> false;
+            case WRITE, APPEND, READ, OVERWRITE, TRUNCATE, SET_CLASS, LOCK, UNLOCK -> false;
         };
     }
 

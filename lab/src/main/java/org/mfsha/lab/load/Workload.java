@@ -10,22 +10,42 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.StoredChunk;
 import org.mfsha.lab.system.Await;
 
-/** Runs the metadata, data and append loads on two mounts, and verifies everything that was acknowledged to them. */
+/**
+ * Runs several loads, and verifies everything that was acknowledged to them. A workload that was started on a
+ * {@link Lab} reads through a new mount for that, and any other through the mount of another load.
+ */
 public final class Workload implements AutoCloseable {
+    /** The prefix of the directory of each unrelated job. */
+    public static final String UNRELATED = "unrelated-";
+
     private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(1);
     private static final int LIVENESS_OPERATIONS = 50;
 
     private final LoadBarrier barrier = new LoadBarrier();
     private final List<Load> loads = new ArrayList<>();
-    private final List<LoadBarrier.PausedTask<List<Anomaly>>> checks = new ArrayList<>();
+
+    /** The loads that {@link #awaitProgress} covers. The others have too few threads to progress during a wait. */
+    private final List<Load> awaited = new ArrayList<>();
+
+    private final List<Check> checks = new ArrayList<>();
+    private final Optional<Lab> lab;
     private Optional<Ledger> metadata = Optional.empty();
     private Optional<Ledger> data = Optional.empty();
     private Optional<AppendLoad> appends = Optional.empty();
 
-    private Workload() {}
+    /** Compares a paused load with the file system. */
+    private interface Check {
+        List<Anomaly> run(Optional<Path> newMount) throws IOException, InterruptedException;
+    }
+
+    private Workload(Lab lab) {
+        this.lab = Optional.of(lab);
+    }
 
     /**
      * Starts only the metadata and data loads, each in a new directory. The benchmarks use this: their stall times must
@@ -44,6 +64,7 @@ public final class Workload implements AutoCloseable {
      */
     public Workload(Path metadataMount, Path dataMount, String name, long seed, Duration extraDelay)
             throws IOException {
+        lab = Optional.empty();
         startFiles(metadataMount, dataMount, name, seed, extraDelay, _ -> {});
     }
 
@@ -66,29 +87,88 @@ public final class Workload implements AutoCloseable {
      */
     public static Workload standard(Lab lab, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
-        Workload workload = new Workload();
+        Workload workload = new Workload(lab);
         workload.startAppends(lab, name, extraDelay, observer);
         workload.startFiles(lab.mount("client1"), lab.mount("client2"), name, seed, extraDelay, observer);
         return workload;
     }
 
-    /** Starts only the append load, which needs a fraction of the CPU time of the standard workload. */
-    public static Workload appendsOnly(Lab lab, String name) throws IOException, InterruptedException {
-        Workload workload = new Workload();
-        workload.startAppends(lab, name, Duration.ZERO, _ -> {});
+    /**
+     * Starts the standard workload, and the other work of a site on one more mount of each client: images under
+     * snapshots, an inbox, and a retention policy. Each of the four mounts also runs an unrelated job, and the
+     * consumer of the inbox has a fifth. The lab must
+     * have {@link Lab#restrictExports}.
+     */
+    public static Workload site(Lab lab, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
+            throws IOException, InterruptedException {
+        Workload workload = standard(lab, name, seed, extraDelay, observer);
+        // On the standard mounts, the additional fsync calls could occupy all threads, even without mfsha.
+        List<Path> mounts = new ArrayList<>();
+        for (String client : List.of("client1", "client2")) {
+            mounts.add(lab.mountTemporarily(client).path());
+            workload.startUnrelated(lab.mount(client), client, observer);
+            workload.startUnrelated(mounts.getLast(), client + "-site", observer);
+        }
+        LoadBarrier barrier = workload.barrier;
+        ImageLoad images =
+                new ImageLoad(new ClientTools(lab.host("client1")), mounts, "images-" + name, seed, barrier, observer);
+        workload.loads.add(images);
+        workload.checks.add(newMount -> images.check(newMount.orElseThrow()));
+        Path first = mounts.getFirst();
+        String inbox = createDirectory(first, "inbox-" + name);
+        // The proxy suspects only the first request of each thread of a mount, so other jobs would hide its errors.
+        Path consumer = lab.mountTemporarily("client2").path();
+        workload.add(new InboxLoad(first, consumer, inbox, barrier, observer), first, inbox);
+        String retention = createDirectory(first, "retention-" + name);
+        workload.add(new RetentionLoad(lab, first, retention, barrier, observer), first, retention);
         return workload;
     }
 
     /**
-     * Starts only the data load, in a new directory.
-     *
-     * @param otherMount the mount through which the data is verified
+     * Compares the chunks of a {@link #site} workload with the disks; see {@link StoredChunk#findDefects}. It pauses
+     * the loads to save CPU time, but does not wait for operations that hang on a damaged chunk.
      */
+    public List<String> findDamagedChunks(String name, Duration timeout) throws IOException, InterruptedException {
+        List<String> directories = Stream.of("data-", "appends-", "images-", "inbox-", "retention-")
+                .map(prefix -> prefix + name)
+                .toList();
+        return barrier.runPausedIgnoringHangs(
+                Duration.ZERO, () -> StoredChunk.findDefects(lab.orElseThrow(), directories, timeout));
+    }
+
+    /** Starts a service that appends to twelve logs in a new directory; see {@link #movedTo}. */
+    public static Workload service(Lab lab, Path mount, String name) throws IOException {
+        Workload workload = new Workload(lab);
+        workload.addAppends(new AppendLoad(mount, "appends-" + name, workload.barrier));
+        return workload;
+    }
+
+    /**
+     * Continues this service, which must be closed, on another mount, and starts an unrelated job there. The new
+     * workload also verifies the earlier lines. Only the unrelated job counts as its progress.
+     */
+    public Workload movedTo(Path mount, String name, Consumer<Completion> observer) throws IOException {
+        Workload moved = new Workload(lab.orElseThrow());
+        moved.startUnrelated(mount, name, observer);
+        moved.addAppends(new AppendLoad(appends.orElseThrow(), mount, moved.barrier, observer));
+        moved.awaited.add(moved.loads.getFirst());
+        return moved;
+    }
+
+    /** Starts only the append load, which needs a fraction of the CPU time of the standard workload. */
+    public static Workload appendsOnly(Lab lab, String name) throws IOException, InterruptedException {
+        Workload workload = new Workload(lab);
+        workload.startAppends(lab, name, Duration.ZERO, _ -> {});
+        return workload;
+    }
+
+    /** Starts only the data load and an unrelated job, each in a new directory. */
     public static Workload dataOnly(
-            Path mount, Path otherMount, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
+            Lab lab, Path mount, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException {
-        Workload workload = new Workload();
-        workload.startData(mount, otherMount, name, seed, extraDelay, observer);
+        Workload workload = new Workload(lab);
+        workload.startData(mount, mount, name, seed, extraDelay, observer);
+        workload.startUnrelated(mount, name, observer);
         return workload;
     }
 
@@ -100,35 +180,47 @@ public final class Workload implements AutoCloseable {
             Duration extraDelay,
             Consumer<Completion> observer)
             throws IOException {
-        String metadataDirectory = "metadata-" + name;
-        Files.createDirectory(metadataMount.resolve(metadataDirectory));
-        metadata = add(
-                new MetadataLoad(metadataMount, metadataDirectory, barrier, extraDelay, observer),
-                new LoadVerifier(dataMount, metadataDirectory));
+        String directory = createDirectory(metadataMount, "metadata-" + name);
+        metadata = add(new MetadataLoad(metadataMount, directory, barrier, extraDelay, observer), dataMount, directory);
+        awaited.add(loads.getLast());
         startData(dataMount, metadataMount, name, seed, extraDelay, observer);
     }
 
     private void startData(
             Path mount, Path otherMount, String name, long seed, Duration extraDelay, Consumer<Completion> observer)
             throws IOException {
-        String directory = "data-" + name;
-        Files.createDirectory(mount.resolve(directory));
-        data = add(
-                new DataLoad(mount, directory, seed, barrier, extraDelay, observer),
-                new LoadVerifier(otherMount, directory));
+        String directory = createDirectory(mount, "data-" + name);
+        data = add(new DataLoad(mount, directory, seed, barrier, extraDelay, observer), otherMount, directory);
+        awaited.add(loads.getLast());
     }
 
-    private Optional<Ledger> add(Load load, LoadVerifier verifier) {
+    private void startUnrelated(Path mount, String name, Consumer<Completion> observer) throws IOException {
+        String directory = createDirectory(mount, UNRELATED + name);
+        add(new UnrelatedLoad(mount, directory, barrier, observer), mount, directory);
+    }
+
+    private static String createDirectory(Path mount, String directory) throws IOException {
+        Files.createDirectory(mount.resolve(directory));
+        return directory;
+    }
+
+    /** @param fallback the mount through which the directory is verified if the workload has no lab */
+    private Optional<Ledger> add(Load load, Path fallback, String directory) {
+        LoadVerifier verifier = new LoadVerifier(directory);
         loads.add(load);
-        checks.add(() -> verifier.run(load.ledger()));
+        checks.add(newMount -> verifier.run(newMount.orElse(fallback), load.ledger()));
         return Optional.of(load.ledger());
     }
 
     private void startAppends(Lab lab, String name, Duration extraDelay, Consumer<Completion> observer)
             throws IOException, InterruptedException {
-        AppendLoad load = new AppendLoad(lab, "appends-" + name, barrier, extraDelay, observer);
+        addAppends(new AppendLoad(lab, "appends-" + name, barrier, extraDelay, observer));
+        awaited.add(loads.getLast());
+    }
+
+    private void addAppends(AppendLoad load) {
         loads.add(load);
-        checks.add(load::check);
+        checks.add(newMount -> load.check(newMount.orElseThrow()));
         appends = Optional.of(load);
     }
 
@@ -171,7 +263,7 @@ public final class Workload implements AutoCloseable {
         Await.until(
                 "all loads to make progress",
                 timeout,
-                () -> loads.stream().allMatch(load -> load.ledger().completedSince(sinceNanos) >= operations));
+                () -> awaited.stream().allMatch(load -> load.ledger().completedSince(sinceNanos) >= operations));
     }
 
     /** Waits until every single {@code O_APPEND} writer has completed this many more appends. */
@@ -226,9 +318,18 @@ public final class Workload implements AutoCloseable {
     }
 
     private List<Anomaly> findAnomalies() throws IOException, InterruptedException {
+        if (lab.isEmpty()) {
+            return findAnomalies(Optional.empty());
+        }
+        try (Lab.TemporaryMount mount = lab.get().mountTemporarily("client2")) {
+            return findAnomalies(Optional.of(mount.path()));
+        }
+    }
+
+    private List<Anomaly> findAnomalies(Optional<Path> newMount) throws IOException, InterruptedException {
         List<Anomaly> anomalies = new ArrayList<>();
-        for (LoadBarrier.PausedTask<List<Anomaly>> check : checks) {
-            anomalies.addAll(check.run());
+        for (Check check : checks) {
+            anomalies.addAll(check.run(newMount));
         }
         return anomalies;
     }

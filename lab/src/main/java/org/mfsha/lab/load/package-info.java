@@ -9,6 +9,10 @@
  * <p>{@code AppendLoad} appends lines with {@code O_APPEND} from one and from two mounts. {@code AppendedFile} compares
  * them with the content that a new mount reads.
  *
+ * <p>A chaos run adds the other work of a site. {@code ImageLoad} changes files under rotating snapshots, and compares
+ * both with their {@code ImageHistory}. {@code InboxLoad} passes names between mounts, {@code RetentionLoad} uses
+ * storage classes and the trash, and {@code UnrelatedLoad} shows whether a whole mount is blocked.
+ *
  * <p>Repeated operations: if the master fails after executing a request but before its reply arrives, mfsmount resends
  * the request to the next master (mfsclient/mastercomm.c, 3.0.117). A non-idempotent operation then reports EEXIST or
  * ENOENT although it succeeded. The loads can detect this case because they use unique names. If the operation has

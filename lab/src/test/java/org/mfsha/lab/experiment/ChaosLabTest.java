@@ -32,14 +32,18 @@ class ChaosLabTest {
     private static final int MAX_ROUNDS = 20;
 
     /**
-     * Excludes faults that only suit longer runs: after a refused connection, MooseFS may delay a write for two minutes
-     * ({@link OutageBounds}).
+     * Excludes faults that only suit longer runs: after a refused connection or the death of a mount, a write may
+     * wait for two minutes ({@link OutageBounds}).
      */
-    private static final Set<FaultKind> KINDS =
-            EnumSet.complementOf(EnumSet.of(FaultKind.ADDRESS_STOLEN, FaultKind.MASTER_BUSY));
+    private static final Set<FaultKind> KINDS = EnumSet.complementOf(EnumSet.of(
+            FaultKind.ADDRESS_STOLEN,
+            FaultKind.MASTER_BUSY,
+            FaultKind.HOST_LOST_WITH_SERVICE,
+            FaultKind.SWITCHOVER_AFTER_CLIENT_DIED));
 
     /** Safety invariants. A violation is a real defect and must not be dismissed because a second run passes. */
-    private static final Set<Rule> SAFETY_RULES = EnumSet.of(Rule.SINGLE_MASTER, Rule.NO_ACKNOWLEDGED_LOSS);
+    private static final Set<Rule> SAFETY_RULES =
+            EnumSet.of(Rule.SINGLE_MASTER, Rule.NO_ACKNOWLEDGED_LOSS, Rule.CHUNKS_ARE_INTACT);
 
     @Test
     void randomFaultsViolateNoInvariant() throws Exception {
@@ -69,7 +73,7 @@ class ChaosLabTest {
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("chaos-test-" + name);
-        System.out.println(Chaos.reproductionCommand(seed, 1, kinds, synchronous, false, 0));
+        System.out.println(Chaos.reproductionCommand(seed, 1, kinds, synchronous, ""));
         List<RoundResult> results = new ArrayList<>();
         try (Lab lab = Lab.up(
                         LabSpec.named(TestLabs.uniqueName()).withMetaloggers(1),

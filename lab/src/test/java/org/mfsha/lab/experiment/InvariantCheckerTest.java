@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.control.TakeoverInfo;
+import org.mfsha.lab.experiment.JobRecorder.Jobs;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
@@ -333,6 +334,55 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
+    @Test
+    void rejectsDamagedChunkEvenIfLossesArePermitted() {
+        scenario.missing = List.of(lost(FAULT_START));
+        scenario.damagedChunks = List.of("chunk 1 has no valid copy");
+
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.CHUNKS_ARE_INTACT);
+    }
+
+    @Test
+    void permitsOnlyErrorsThatHistoryNamesAsRefusals() {
+        scenario.errors = List.of("a: Input/output error");
+        scenario.refusals = List.of(failure("a: Input/output error").message());
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.errors = List.of("a: Input/output error", "b: Input/output error");
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @Test
+    void rejectsRefusalsInMoreThanOneOfTwentyTakeovers() {
+        assertThat(InvariantChecker.checkRefusals(1, 1)).isEmpty();
+        assertThat(InvariantChecker.checkRefusals(2, 19)).isPresent();
+        assertThat(InvariantChecker.checkRefusals(2, 20)).isEmpty();
+    }
+
+    @Test
+    void boundsUnrelatedJobsExceptOnCandidates() {
+        scenario.slowestMillis =
+                Map.of("unrelated-service", 5000L, "unrelated-client1", 8000L, "unrelated-m2", 77_000L);
+        assertThat(violations(FaultKind.HOST_LOST_WITH_SERVICE)).isEmpty();
+
+        scenario.slowestMillis = Map.of("unrelated-service", 5001L, "unrelated-client1", 9000L);
+        assertThat(violations(FaultKind.HOST_LOST_WITH_SERVICE))
+                .containsExactly(Rule.OUTAGE_IS_BOUNDED, Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    @Test
+    void extendsDataBoundIfLostHostIsAlsoChunkserver() {
+        scenario.dataStallNanos = 20 * SECOND;
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.converged = true;
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+    }
+
+    private static Completion failure(String error) {
+        return new Completion(FileOperation.on(FileOperation.Kind.CREATE, "f"), 0, 1, Completion.Outcome.FAILED, error);
+    }
+
     private static SlowOperation slow(String path, long seconds, boolean hasOrphanedLock) {
         FileOperation write = FileOperation.on(FileOperation.Kind.WRITE, path);
         return new SlowOperation(
@@ -346,7 +396,8 @@ class InvariantCheckerTest {
     }
 
     private static TakeoverInfo takeover(boolean hasAllAcked) {
-        return new TakeoverInfo(2, "m2", Optional.of("m1"), "lease-lost", 1, 2, Map.of(), List.of(), hasAllAcked);
+        return new TakeoverInfo(
+                2, "m2", Optional.of("m1"), "lease-lost", 1, 2, Map.of(), List.of(), hasAllAcked, List.of());
     }
 
     private static Anomaly lost(long acknowledgedNanos) {
@@ -357,12 +408,16 @@ class InvariantCheckerTest {
     private static final class Scenario {
         private long faultEnd = FAULT_END;
         private boolean synchronous;
+        private boolean converged;
         private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
         private long dataStallNanos = 1;
         private List<SlowOperation> slowOperations = List.of();
         private List<String> errors = List.of();
+        private List<String> refusals = List.of();
+        private List<String> damagedChunks = List.of();
+        private Map<String, Long> slowestMillis = Map.of();
         private List<Anomaly> missing = List.of();
         private List<Anomaly> lockViolations = List.of();
         private List<String> concurrentMasters = List.of();
@@ -380,7 +435,7 @@ class InvariantCheckerTest {
             LoadStats other = new LoadStats(1, 0, List.of(), 1, 1, "CREATE f");
             return new Observation(
                     List.of(new InjectedFault(
-                            planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, false, powerOffs)),
+                            planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, false, converged, powerOffs)),
                     faultEnd,
                     metadata,
                     new LoadStats(1, 0, List.of(), dataStallNanos, 1, "WRITE f"),
@@ -388,6 +443,9 @@ class InvariantCheckerTest {
                     slowOperations,
                     missing,
                     lockViolations,
+                    damagedChunks,
+                    new Jobs(errors.stream().map(InvariantCheckerTest::failure).toList(), slowestMillis),
+                    refusals,
                     new LeaderHistory(leader, takeovers, leaders, lastListening, lostPaths),
                     new ObservedMasters(servers, onHosts, concurrentMasters));
         }

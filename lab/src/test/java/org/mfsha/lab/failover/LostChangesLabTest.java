@@ -203,7 +203,7 @@ class LostChangesLabTest {
             case CREATE, MKDIR -> "CREATE";
             case UNLINK, RMDIR -> "UNLINK";
             case RENAME -> "MOVE";
-            case WRITE, APPEND, READ, LOCK, UNLOCK -> operation.kind().toString();
+            default -> operation.kind().toString();
         };
         return kind + " /" + operation.path() + " "
                 + operation.target().map(target -> "/" + target).orElse("");

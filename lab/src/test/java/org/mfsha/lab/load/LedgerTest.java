@@ -24,20 +24,20 @@ class LedgerTest {
     private long nanos;
 
     @BeforeEach
-    void createDirectory() throws IOException {
+    void createDirectory() throws Exception {
         Files.createDirectory(mount.resolve("d"));
         runner = new OperationRunner(mount, ledger, () -> nanos);
     }
 
     @Test
-    void reportsNothingIfCreatedFileExists() throws IOException {
+    void reportsNothingIfCreatedFileExists() throws Exception {
         create("d/f");
 
         assertThat(verify()).isEmpty();
     }
 
     @Test
-    void reportsUnlinkedFileThatStillExists() throws IOException {
+    void reportsUnlinkedFileThatStillExists() throws Exception {
         create("d/f");
         assertThat(runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {})).isTrue();
 
@@ -45,7 +45,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsLostRenameForBothPaths() throws IOException {
+    void reportsLostRenameForBothPaths() throws Exception {
         create("d/f");
         runner.run(FileOperation.rename("d/f", "d/g"), () -> {});
 
@@ -55,7 +55,16 @@ class LedgerTest {
     }
 
     @Test
-    void classifiesSlowCreateThatFindsItsOwnFileAsRetried() throws IOException {
+    void reportsWrongContentOfRenamedFileAsLossOfItsWrite() throws Exception {
+        create("d/f");
+        runner.run(FileOperation.content(Kind.WRITE, "d/f", new FileContent(7, 16, 1)), () -> {});
+        runner.run(FileOperation.rename("d/f", "d/g"), () -> Files.move(mount.resolve("d/f"), mount.resolve("d/g")));
+
+        assertThat(verify()).singleElement().asString().startsWith("WRITE d/f: d/g has unexpected content");
+    }
+
+    @Test
+    void classifiesSlowCreateThatFindsItsOwnFileAsRetried() throws Exception {
         runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             Files.createFile(mount.resolve("d/f"));
             simulateTakeoverDelay();
@@ -69,7 +78,7 @@ class LedgerTest {
     }
 
     @Test
-    void classifiesFastCreateOfExistingFileAsError() throws IOException {
+    void classifiesFastCreateOfExistingFileAsError() throws Exception {
         Files.createFile(mount.resolve("d/f"));
         runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             throw new FileAlreadyExistsException("d/f");
@@ -80,7 +89,7 @@ class LedgerTest {
     }
 
     @Test
-    void classifiesSlowUnlinkOfAlreadyRemovedFileAsRetried() throws IOException {
+    void classifiesSlowUnlinkOfAlreadyRemovedFileAsRetried() throws Exception {
         create("d/f");
         runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {
             Files.delete(mount.resolve("d/f"));
@@ -93,7 +102,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsLostCreateIfRenameSourceIsMissing() throws IOException {
+    void reportsLostCreateIfRenameSourceIsMissing() throws Exception {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
         runner.run(FileOperation.rename("d/f", "d/g"), () -> Files.move(mount.resolve("d/f"), mount.resolve("d/g")));
@@ -102,7 +111,7 @@ class LedgerTest {
     }
 
     @Test
-    void countsFailedUnlinkAsErrorAndTreatsPathAsIndeterminate() throws IOException {
+    void countsFailedUnlinkAsErrorAndTreatsPathAsIndeterminate() throws Exception {
         create("d/f");
         runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> {
             throw new IOException("Input/output error");
@@ -113,7 +122,7 @@ class LedgerTest {
     }
 
     @Test
-    void skipsVerificationOfPathsWhileOperationIsInFlight() throws IOException {
+    void skipsVerificationOfPathsWhileOperationIsInFlight() throws Exception {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
         ledger.markStarted(FileOperation.rename("d/f", "d/g"));
@@ -135,7 +144,7 @@ class LedgerTest {
     }
 
     @Test
-    void discardingOldTimingsKeepsExpectedState() throws IOException {
+    void discardingOldTimingsKeepsExpectedState() throws Exception {
         create("d/f");
         Files.delete(mount.resolve("d/f"));
 
@@ -175,7 +184,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsUnexpectedFileOnce() throws IOException {
+    void reportsUnexpectedFileOnce() throws Exception {
         create("d/f");
         assertThat(verify()).isEmpty();
         Files.createFile(mount.resolve("d/unexpected"));
@@ -188,7 +197,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsFileThatReappearsAfterVerifiedUnlink() throws IOException {
+    void reportsFileThatReappearsAfterVerifiedUnlink() throws Exception {
         create("d/f");
         runner.run(FileOperation.on(Kind.UNLINK, "d/f"), () -> Files.delete(mount.resolve("d/f")));
         assertThat(verify()).isEmpty();
@@ -198,7 +207,7 @@ class LedgerTest {
     }
 
     @Test
-    void treatsPathOfFailedCreateAsIndeterminate() throws IOException {
+    void treatsPathOfFailedCreateAsIndeterminate() throws Exception {
         runner.run(FileOperation.on(Kind.CREATE, "d/f"), () -> {
             Files.createFile(mount.resolve("d/f"));
             throw new IOException("Input/output error");
@@ -208,7 +217,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsLostRecordWithItsOwnAcknowledgementTime() throws IOException {
+    void reportsLostRecordWithItsOwnAcknowledgementTime() throws Exception {
         FileContent content = new FileContent(7, 16, 0);
         byte[] bytes = new byte[3 * 16];
         for (int record = 0; record < 3; record++) {
@@ -245,7 +254,7 @@ class LedgerTest {
     }
 
     @Test
-    void reportsDataInFileThatWasNeverWritten() throws IOException {
+    void reportsDataInFileThatWasNeverWritten() throws Exception {
         create("d/f");
         Files.writeString(mount.resolve("d/f"), "of another file");
 
@@ -276,8 +285,8 @@ class LedgerTest {
         ledger.recordCompletion(new Completion(operation, start, end, Completion.Outcome.ACKNOWLEDGED, ""));
     }
 
-    private List<Anomaly> verify() throws IOException {
-        return new LoadVerifier(mount, "d").run(ledger);
+    private List<Anomaly> verify() throws Exception {
+        return new LoadVerifier("d").run(mount, ledger);
     }
 
     private LoadStats stats() {

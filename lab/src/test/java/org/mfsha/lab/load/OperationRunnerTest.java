@@ -115,13 +115,13 @@ class OperationRunnerTest {
     }
 
     @Test
-    void reportsNoErrorForLossAlreadyFoundByVerification() throws IOException {
+    void reportsNoErrorForLossAlreadyFoundByVerification() throws Exception {
         create("data");
         mkdir("d");
         create("d/a");
         Files.delete(mount.resolve("d/a"));
 
-        assertThat(new LoadVerifier(mount, "d").run(ledger)).hasSize(2); // "data" is outside the listed directory.
+        assertThat(new LoadVerifier("d").run(mount, ledger)).hasSize(2); // "data" is outside the listed directory.
 
         assertThat(rename("d/a")).isFalse();
         assertThat(errors()).isEmpty();
