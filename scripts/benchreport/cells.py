@@ -7,7 +7,10 @@ NUMBER = (int, float)
 # A shape is a type, a set of allowed values, [shape of each element], or {required key or str for all keys: shape}.
 RECORD = {
     "cell": str,
-    "kind": {"stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors"},
+    "kind": {
+        "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
+        "site",
+    },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
     "outcome": {"ok", "timed-out", "failed"},
@@ -15,6 +18,7 @@ RECORD = {
 TURNS = {"operations_per_second": [int], "operations": int, "cpu_ms": {str: int}}
 LOAD = {"operation": {"read", "change"}, "connections": int, "plain": TURNS, "mfsha": TURNS}
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
+SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
 RESULTS = {
     "stall": STALL,
     "converged": STALL,
@@ -24,11 +28,12 @@ RESULTS = {
     "sizes": {"measured": {str: NUMBER}},
     "protection": {"measured": {str: NUMBER}},
     "retry-errors": {"failed_jobs": [int]},
+    "site": {"rounds": [SITE_ROUND]},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure"}}]},
 }
 PARAMETERS = {
     "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
-    "sizes": {"files": int}, "retry-errors": {"jobs": int},
+    "sizes": {"files": int}, "retry-errors": {"jobs": int}, "site": {"system": {"mfsha", "plain"}},
 }
 DEMO_EXCERPT = re.compile(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", re.M | re.S)
 

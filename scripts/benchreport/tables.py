@@ -6,6 +6,17 @@ from .cells import DEMO_EXCERPT, NoData
 from .figures import CHUNK_COPIES, Figures, middle, seconds
 
 TARGET_FILES, TARGET_MS = 10_000_000, 2000
+SITE_COLUMNS = {
+    ("mfsha", "host-lost"): "mfsha: host loss", ("plain", "host-lost"): "plain: crash",
+    ("mfsha", "switchover"): "mfsha: switchover", ("plain", "switchover"): "plain: restart",
+    ("mfsha", "host-lost-with-service"): "mfsha: service moves",
+    ("plain", "host-lost-with-service"): "plain: service moves",
+}
+# The prefix of the names of some jobs of a chaos run, and their description.
+SITE_JOBS = {
+    "unrelated": "an unrelated job", "inbox": "the inbox", "images": "an image or snapshot", "appends": "an append",
+    "": "any operation",
+}
 
 
 def table(headers, rows):
@@ -139,6 +150,46 @@ def losses(data):
     return table(["cell", "faults", *counts.values(), "aborted runs"], rows)
 
 
+def slowest(fault, prefix):
+    return max((ms for job, ms in fault["slowest_ms"].items() if job.startswith(prefix)), default=0)
+
+
+def site(data):
+    """Returns the share of faults with each kind of harm, and the delays. Like the sizes, these cells are optional."""
+    cells = data.of_kind("site")
+    if not cells:
+        return "Not measured.\n"
+    if len({cell.environment for cell in cells}) > 1:
+        raise ValueError("the site cells come from different machines or MooseFS versions")
+    faults = {column: [] for column in SITE_COLUMNS}
+    for cell in cells:
+        for rounds in cell.values("rounds"):
+            for fault in rounds:
+                faults[cell.parameters["system"], fault["fault"]].append(fault)
+    faults = {column: each for column, each in faults.items() if each}
+    errnos = sorted({"EEXIST", "EIO", "ENOENT"}.union(*(fault["errors"] for each in faults.values() for fault in each)))
+    harms = {
+        "an operation does not end": lambda fault: fault["hung"],
+        "acknowledged data is lost": lambda fault: fault["lost"],
+        "a chunk is damaged": lambda fault: fault["damaged_chunks"],
+        **{f"error `{errno}`": lambda fault, errno=errno: errno in fault["errors"] for errno in errnos},
+        **{
+            f"{SITE_JOBS[job]} waits for over {limit} s":
+                lambda fault, job=job, limit=limit: slowest(fault, job) > 1000 * limit
+            for job in ("unrelated", "") for limit in (5, 30)
+        },
+    }
+    rows = [
+        [name, *(f"{sum(bool(harm(fault)) for fault in each)} of {len(each)}" for each in faults.values())]
+        for name, harm in harms.items()
+    ]
+    for job, name in SITE_JOBS.items():
+        times = [[slowest(fault, job) for fault in each if not fault["hung"]] for each in faults.values()]
+        waits = (f"{seconds(median(ms))} ({seconds(max(ms))})" if ms else "-" for ms in times)
+        rows.append([f"wait of {name}, seconds", *waits])
+    return table(["effect", *(SITE_COLUMNS[column] for column in faults)], rows)
+
+
 def provenance_row(cell):
     commits = ", ".join(commit[:8] for commit in cell.commits)
     trials = f"{len(cell.trials)}{f' of {cell.planned}' * (len(cell.trials) < cell.planned)}"
@@ -157,5 +208,5 @@ def demo_output(data):
 
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
-    "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output,
+    "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
 }

@@ -75,7 +75,17 @@ final class Cells {
             converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 5), "-default-delay"),
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"));
 
-    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED)
+    /**
+     * Rounds take longer on plain MooseFS, where appends wait for 30 s. A service that has moved waits for up to two
+     * minutes, so its trial has only one round.
+     */
+    private static final List<Cell> SITE = Stream.of("mfsha", "plain")
+            .flatMap(system -> Stream.of(
+                    site("site-" + system, system, "HOST_LOST,SWITCHOVER", system.equals("plain") ? 3 : 1.5, 2),
+                    site("site-" + system + "-service", system, "HOST_LOST_WITH_SERVICE", 0.05, 1)))
+            .toList();
+
+    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE)
             .flatMap(List::stream)
             .toList();
 
@@ -91,7 +101,9 @@ final class Cells {
             "registration",
             REGISTRATION,
             "converged",
-            CONVERGED);
+            CONVERGED,
+            "site",
+            SITE);
 
     private Cells() {}
 
@@ -173,6 +185,16 @@ final class Cells {
                         "reconnection_delay",
                         trial.reconnectionDelay()),
                 (runner, run) -> runner.converged(trial, name, run));
+    }
+
+    private static Cell site(String name, String system, String faults, double minutes, int trials) {
+        return new Cell(
+                name,
+                "site",
+                trials,
+                (int) Math.max(150, 60 * minutes + 45),
+                Map.of("system", system, "faults", faults, "minutes", minutes),
+                (runner, trial) -> runner.site(system.equals("plain"), faults, minutes, trial));
     }
 
     private static Cell demo(long files) {

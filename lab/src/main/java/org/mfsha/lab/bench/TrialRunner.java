@@ -9,14 +9,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
+import org.mfsha.lab.control.JsonFields;
+import org.mfsha.lab.experiment.Chaos;
 import org.mfsha.lab.experiment.Demo;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Losses;
@@ -125,6 +129,43 @@ public final class TrialRunner extends Experiment {
         return finished
                 ? Result.ok(Map.of("records", records))
                 : Result.failed("the faults could not be completed: " + records);
+    }
+
+    /**
+     * Runs {@link Chaos}, and returns the errors and delays of each round. Violations are part of the result.
+     *
+     * @param faults the kinds of faults, separated by commas
+     */
+    Result site(boolean plain, String faults, double minutes, int trial) throws IOException {
+        Path directory = output().resolve("site-" + nextCluster().name());
+        long seed = 2L * HostProfile.values().length * trial; // This selects the plain host profile and ext4.
+        new CommandLine(new Chaos())
+                .execute(
+                        "--output=" + directory,
+                        "--seed=" + seed,
+                        "--only=" + faults,
+                        "--minutes=" + minutes,
+                        "--plain=" + plain);
+        JsonFields summary = JsonFields.of(JSON.std.mapFrom(Files.readString(directory.resolve("summary.json"))));
+        if (!summary.texts("broken").isEmpty()) {
+            return Result.failed("the faults could not be completed: " + summary.texts("broken"));
+        }
+        return Result.ok(Map.of(
+                "rounds",
+                summary.objects("rounds").stream().map(TrialRunner::siteRound).toList()));
+    }
+
+    /** A round that did not end in time has no measurements. */
+    private static Map<String, Object> siteRound(JsonFields round) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("fault", round.texts("steps").getFirst());
+        json.put("hung", round.number("faults") == 0);
+        json.put("lost", round.texts("missing").size());
+        json.put("damaged_chunks", round.texts("damaged_chunks").size());
+        json.put("errors", round.object("errors_by_errno").map());
+        json.put("slowest_ms", round.object("slowest_by_job_ms").map());
+        json.put("violations", round.texts("violations").size());
+        return json;
     }
 
     Result sizes(long files) throws IOException, InterruptedException, TimeoutException {

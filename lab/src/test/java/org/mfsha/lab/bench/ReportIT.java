@@ -140,6 +140,39 @@ class ReportIT {
     }
 
     @Test
+    void siteTableCountsFaultsWithEachEffectAndOmitsHungRoundsFromTheWaits() throws Exception {
+        Files.writeString(readme, "<!-- site -->\n<!-- end -->\n");
+        assertThat(report()).contains("Not measured.");
+        assertThat(run(tree, "--check")).isEqualTo(new Run(0, ""));
+
+        String round = """
+                {"fault": "host-lost", "hung": %b, "lost": 0, "damaged_chunks": 0, "errors": {%s}, "slowest_ms": {%s}}\
+                """;
+        String failing = round.formatted(false, "\"ENXIO\": 3", "\"unrelated-m2\": 6000, \"data\": 31000");
+        String passing = round.formatted(false, "", "\"unrelated-m2\": 1000");
+        append("site-mfsha", siteTrial("mfsha", failing + ", " + passing));
+        append("site-plain", siteTrial("plain", passing + ", " + round.formatted(true, "", "")));
+
+        assertThat(report())
+                .contains(
+                        "| effect | mfsha: host loss | plain: crash |",
+                        "| an operation does not end | 0 of 2 | 1 of 2 |",
+                        "| error `ENXIO` | 1 of 2 | 0 of 2 |",
+                        "| an unrelated job waits for over 30 s | 0 of 2 | 0 of 2 |",
+                        "| any operation waits for over 30 s | 1 of 2 | 0 of 2 |",
+                        "| wait of an unrelated job, seconds | 3.5 (6.0) | 1.0 (1.0) |");
+    }
+
+    private static String siteTrial(String system, String rounds) {
+        return trial("site-" + system, 1, 0)
+                .replace("\"stall\"", "\"site\"")
+                .replaceFirst(
+                        "\"parameters\".*",
+                        "\"parameters\": {\"system\": \"%s\"}, \"result\": {\"rounds\": [%s]}}"
+                                .formatted(system, rounds));
+    }
+
+    @Test
     void timedOutTrialIsALowerBound() throws Exception {
         append(HOW_TO, trial(HOW_TO, 1, 90_000).replace("\"ok\"", "\"timed-out\""));
         assertThat(report()).contains("| > 90.0 |", "1 timed out");
