@@ -121,7 +121,10 @@ public final class ClientPathMonitor {
         }
         for (Node standby : standbys) {
             var subject = new Subject(standby.name(), ProblemId.CLIENT_PATH);
-            boolean unreachable = isUnreachableFrom(standbys) && isConfirmedLocally();
+            // mfsmaster is tested even while the reports are inconclusive, so that the doubt outlasts a stall.
+            boolean unreachable = findings.isReportedUnreachable(reportsOf(standbys))
+                    && isConfirmedLocally()
+                    && isUnreachableFrom(standbys);
             // Only a fresh result shows that the standby is the better leader.
             if ((unreachable || isDue(subject, FIRST_PROBE_DELAY))
                     && probeStandby(standby, subject)
@@ -157,14 +160,16 @@ public final class ClientPathMonitor {
     }
 
     private boolean isUnreachableFrom(List<Node> standbys) {
+        return findings.isUnreachable(reportsOf(standbys), BootClock.nanos());
+    }
+
+    private List<List<Degradation>> reportsOf(List<Node> standbys) {
         Map<String, HealthReport> reports = cluster.health().current();
-        return findings.isUnreachable(
-                standbys.stream()
-                        .map(node -> Optional.ofNullable(reports.get(node.name()))
-                                .map(HealthReport::degradations)
-                                .orElse(List.of()))
-                        .toList(),
-                BootClock.nanos());
+        return standbys.stream()
+                .map(node -> Optional.ofNullable(reports.get(node.name()))
+                        .map(HealthReport::degradations)
+                        .orElse(List.of()))
+                .toList();
     }
 
     /** Returns whether the standby's ports work, or cannot be tested because the virtual IP is routed. */

@@ -23,6 +23,12 @@ final class PathFindings {
 
     private static final int MAX_BACKOFF_DOUBLINGS = 7;
 
+    /**
+     * How long an mfsmaster that replies again may still seem unreachable. The reports of the standbys are outdated,
+     * and a chunkserver that has timed out reconnects only every 5 s by default (masterconn.c, 3.0.117 and 4.59.2).
+     */
+    private static final Duration RECONNECTION_TIME = Duration.ofSeconds(10);
+
     record Subject(String node, ProblemId cause) {}
 
     private final Map<Subject, String> findings = new ConcurrentHashMap<>();
@@ -31,8 +37,8 @@ final class PathFindings {
     private final Subject replaced;
     private int replacements;
 
-    /** The latest time at which load or a repair made the reports of the standbys inconclusive. */
-    private long doubtfulAtNanos;
+    /** The time until which load, a stall or a repair makes the reports of the standbys inconclusive. */
+    private long doubtfulUntilNanos;
 
     PathFindings(String self) {
         this.replaced = new Subject(self, ProblemId.VIRTUAL_IP_UNREACHABLE);
@@ -68,7 +74,7 @@ final class PathFindings {
         }
         if (failure.isEmpty() && subject.cause() == ProblemId.CLIENT_PATH && findings.containsKey(subject)) {
             // The same repair may have reached the leader, and the standbys' reports about it may be older.
-            doubtfulAtNanos = now;
+            doubtfulUntilNanos = Math.max(doubtfulUntilNanos, now + LeaderReachability.TIMEOUT);
         }
         set(subject, failure);
         postpone(subject, interval, now);
@@ -78,17 +84,21 @@ final class PathFindings {
         finding.ifPresentOrElse(message -> findings.put(subject, message), () -> findings.remove(subject));
     }
 
-    /** Records that mfsmaster is too busy to reply, which a successor would be too. */
+    /** Records that mfsmaster does not reply because of its load or its disk, which is no fault of the network. */
     void onOverloaded(long now) {
-        doubtfulAtNanos = now;
+        doubtfulUntilNanos = now + RECONNECTION_TIME.toNanos();
+    }
+
+    /** Returns whether all standbys report that they cannot reach this leader. */
+    boolean isReportedUnreachable(List<List<Degradation>> reportsOfStandbys) {
+        return reportsOfStandbys.stream()
+                .allMatch(report ->
+                        report.stream().anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
     }
 
     /** Returns whether all standbys report that they cannot reach this leader, and the reports are conclusive. */
     boolean isUnreachable(List<List<Degradation>> reportsOfStandbys, long now) {
-        return now - doubtfulAtNanos >= LeaderReachability.TIMEOUT
-                && reportsOfStandbys.stream()
-                        .allMatch(report -> report.stream()
-                                .anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
+        return now - doubtfulUntilNanos >= 0 && isReportedUnreachable(reportsOfStandbys);
     }
 
     /** Degrades this node, which has switched over because it was unreachable. */

@@ -362,6 +362,7 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public boolean isOverloaded() throws IOException {
         return TcpConnections.isBacklogFull(clientEndpoint())
+                || TcpConnections.isBacklogFull(masterEndpoint()) // The private port, during a recovery.
                 || TcpConnections.isBacklogFull(endpoint(ports.chunkservers()));
     }
 

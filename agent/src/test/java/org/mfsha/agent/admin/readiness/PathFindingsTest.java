@@ -55,6 +55,19 @@ final class PathFindingsTest {
     }
 
     @Test
+    void reportsAreInconclusiveUntilTheChunkserversCanHaveReconnectedAfterAStall() {
+        var reports = List.of(List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, "")));
+        findings.onOverloaded(MINUTE);
+
+        assertThat(findings.isUnreachable(
+                        reports, MINUTE + Duration.ofSeconds(6).toNanos()))
+                .isFalse();
+        assertThat(findings.isUnreachable(
+                        reports, MINUTE + Duration.ofSeconds(10).toNanos()))
+                .isTrue();
+    }
+
+    @Test
     void reportsAreInconclusiveJustAfterAStandbyHasBeenRepaired() {
         var reports = List.of(List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, "")));
         var standby = new PathFindings.Subject("m2", ProblemId.CLIENT_PATH);
