@@ -5,7 +5,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,31 +21,45 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.StepDownPolicy;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.StepDownPolicy.Decision;
+import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe.
  */
 public final class StepDown {
-    /** The request that makes a node write to its disk. The reply is one byte, which is 1 after a success. */
+    /**
+     * The request that makes a node write to its disk. The reply is one byte: 1 after a success, 0 after an error, and
+     * 2 if the write is blocked. Release 0.2.0 sends no reply in the last case, and takes 2 for an error.
+     */
     public static final String DISK_REQUEST = "write-test";
 
     private static final Logger LOG = System.getLogger(StepDown.class.getName());
     private static final Duration DISK_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration PROMPT_TEST = Duration.ofMillis(200);
 
+    /** The outcomes, at the index of their byte in a reply. */
+    private static final List<Write> REPLIES = List.of(Write.FAILED, Write.SUCCEEDED, Write.BLOCKED);
+
+    /**
+     * Shorter than the requester's timeout of 5 s. Without a limit, the requests of a long stall would use up the
+     * server's connections, and its prompt refusal of the next one would count as a success.
+     */
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(4);
+
     private final Members members;
     private final Network network;
     private final PeerTable peers;
     private final EventQueue events;
     private final CoreClient core;
+    private final DiskProbe disk;
     private final StepDownPolicy policy = new StepDownPolicy(StepDownPolicy.DEFAULT_LIMITS);
 
     /** The latest test of each node during the current hang. */
-    private final Map<String, CompletableFuture<Boolean>> diskTests = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Write>> diskTests = new ConcurrentHashMap<>();
 
     private volatile long hangEpoch;
+    private volatile boolean wasStalled;
     private volatile Duration loadTime = Duration.ZERO;
 
     public StepDown(Members members, Network network, PeerTable peers, EventQueue events, CurrentView view) {
@@ -55,6 +68,12 @@ public final class StepDown {
         this.peers = peers;
         this.events = events;
         this.core = new CoreClient(events, view);
+        this.disk = new DiskProbe(members.config().local().dataPath().resolve(DISK_REQUEST));
+    }
+
+    /** Returns the probe of this node's disk. */
+    public DiskProbe disk() {
+        return disk;
     }
 
     /** Records how long this node's mfsmaster took to load the metadata. */
@@ -112,6 +131,7 @@ public final class StepDown {
             boolean isFirstReport = diskTests.isEmpty();
             long start = BootClock.nanos();
             StepDownPolicy.Successors successors = testSuccessors();
+            wasStalled = successors.stalled();
             boolean prompt = isFirstReport && BootClock.nanos() - start < PROMPT_TEST.toNanos();
             synchronized (policy) {
                 if (policy.onHang(lasted.toNanos(), loadTime.toNanos(), successors, prompt)
@@ -127,11 +147,11 @@ public final class StepDown {
     /** Storage that the nodes share stalls them all, which only a write reveals. */
     private StepDownPolicy.Successors testSuccessors() {
         var enough = new CompletableFuture<Void>();
-        List<CompletableFuture<Boolean>> tests = members.cluster().voters().stream()
+        List<CompletableFuture<Write>> tests = members.cluster().voters().stream()
                 .map(Node::name)
                 .filter(name -> isSelf(name) || lastSeen(name).isPresent())
                 .map(name -> diskTests.compute(
-                        name, (_, earlier) -> earlier == null || earlier.isDone() ? startDiskTest(name) : earlier))
+                        name, (_, earlier) -> earlier == null || isObsolete(earlier) ? startDiskTest(name) : earlier))
                 .toList();
         tests.forEach(test -> {
             var _ = test.thenRun(() -> {
@@ -145,20 +165,28 @@ public final class StepDown {
         return successors();
     }
 
+    /**
+     * Returns whether a test must be repeated. Outcomes are collected for as long as the storage counts as stalled,
+     * because disks that are only slow do not all respond within the same second.
+     */
+    private boolean isObsolete(CompletableFuture<Write> test) {
+        return test.isDone() && (!wasStalled || test.join() == Write.BLOCKED);
+    }
+
     private StepDownPolicy.Successors successors() {
         ClusterConfig nodes = members.cluster();
-        List<String> writing = nodes.voters().stream()
-                .map(Node::name)
-                .filter(name -> Optional.ofNullable(diskTests.get(name))
-                        .map(test -> test.getNow(false))
-                        .orElse(false))
-                .filter(name -> isSelf(name) || lastSeen(name).isPresent())
-                .toList();
-        return new StepDownPolicy.Successors(
-                writing.stream()
-                        .flatMap(name -> lastSeen(name).stream())
-                        .anyMatch(peer -> peer.status().hot()),
-                nodes.isExternal() || writing.size() > nodes.voters().size() / 2);
+        return StepDownPolicy.Successors.of(
+                nodes.voters().stream().map(this::observe).toList(), nodes.isExternal());
+    }
+
+    private StepDownPolicy.Voter observe(Node node) {
+        Optional<PeerTable.LastSeen> peer = lastSeen(node.name());
+        CompletableFuture<Write> test = diskTests.get(node.name());
+        boolean reachable = isSelf(node.name()) || peer.isPresent();
+        return new StepDownPolicy.Voter(
+                test != null && reachable ? test.getNow(Write.BLOCKED) : Write.BLOCKED,
+                node.kind().hasReplica(),
+                peer.map(seen -> seen.status().hot()).orElse(false));
     }
 
     private boolean isSelf(String node) {
@@ -182,35 +210,27 @@ public final class StepDown {
         return peers.of(new NodeId(node)).filter(PeerTable.LastSeen::isReachable);
     }
 
-    private CompletableFuture<Boolean> startDiskTest(String node) {
-        return CompletableFuture.supplyAsync(
-                () -> isSelf(node) ? writesToDisk() : requestDiskTest(node),
-                task -> Workers.startVirtual(DISK_REQUEST, task));
+    private CompletableFuture<Write> startDiskTest(String node) {
+        return isSelf(node)
+                ? disk.start()
+                : CompletableFuture.supplyAsync(
+                        () -> requestDiskTest(node), task -> Workers.startVirtual(DISK_REQUEST, task));
     }
 
-    private boolean requestDiskTest(String node) {
+    private Write requestDiskTest(String node) {
         long start = BootClock.nanos();
         try (InputStream reply = network.request(new NodeId(node), DISK_REQUEST, new byte[0])) {
-            return reply.read() == 1;
+            int outcome = reply.read();
+            return outcome >= 0 && outcome < REPLIES.size() ? REPLIES.get(outcome) : Write.FAILED;
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "{0} did not test its disk: {1}", node, e.getMessage());
-            return BootClock.nanos() - start < DISK_TIMEOUT.toNanos(); // Release 0.1.0 rejects the request.
+            boolean rejected = BootClock.nanos() - start < DISK_TIMEOUT.toNanos(); // By release 0.1.0.
+            return rejected ? Write.SUCCEEDED : Write.BLOCKED;
         }
     }
 
-    /** Handles a {@link #DISK_REQUEST}. */
+    /** Handles a {@link #DISK_REQUEST}. Blocks for up to four seconds. */
     public void testDisk(OutputStream response) throws IOException {
-        response.write(writesToDisk() ? 1 : 0);
-    }
-
-    private synchronized boolean writesToDisk() {
-        Path file = members.config().local().dataPath().resolve(DISK_REQUEST);
-        try {
-            DurableFile.rewrite(file, List.of(Long.toString(BootClock.nanos())));
-            return true;
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not write {0}: {1}", file, e.getMessage());
-            return false;
-        }
+        response.write(REPLIES.indexOf(disk.test(REPLY_TIMEOUT)));
     }
 }

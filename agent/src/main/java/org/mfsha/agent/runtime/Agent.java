@@ -288,6 +288,10 @@ public final class Agent implements AutoCloseable {
         control = Optional.of(new ControlServer(config.local().controlSocket(), operations.table(), OPERATION_TIMEOUT));
         web.start();
         systemd.markStarted();
+        Workers.startOptional(
+                "watchdog",
+                Workers.Priority.INHERITED,
+                () -> systemd.keepAliveWhileDiskIsBlocked(cluster.stepDown().disk(), failed));
         SighupHandler.install(operations::reloadOnSignal);
         LOG.log(
                 Level.INFO,

@@ -5,25 +5,39 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.mfsha.agent.cluster.DiskProbe;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.election.Coordinator;
+import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.ServiceManager;
 
 /**
  * Sends readiness, status and watchdog notifications to systemd. They are sent from the core thread after an event, so
  * systemd kills and restarts an agent whose core thread has stalled. Safety does not depend on this: the guard stops
  * mfsmaster when the lease expires.
+ *
+ * <p>The exception is a stall of the disk, during which {@link #keepAliveWhileDiskIsBlocked} notifies the watchdog. A
+ * new agent could not start before the stall ends, and would then have to load the metadata again.
  */
 final class SystemdNotifier {
     private static final Logger LOG = System.getLogger(SystemdNotifier.class.getName());
     /** The notification interval if the systemd watchdog is disabled. */
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
+    /**
+     * The watchdog timeout as a multiple of the interval between two checks of the core thread. The first keep-alive
+     * for a blocked disk takes up to three intervals, and the core's last one may be a third of the timeout old.
+     */
+    private static final int CHECKS_PER_TIMEOUT = 10;
+
     private final Optional<ServiceManager> manager;
     private final Function<Coordinator.View, Role> role;
     private final long intervalNanos;
     private volatile boolean started;
+    private volatile long lastEventNanos = System.nanoTime();
     private String lastStatus = "";
     private long lastSentNanos;
 
@@ -51,12 +65,35 @@ final class SystemdNotifier {
             return;
         }
         long now = System.nanoTime();
+        lastEventNanos = now;
         String status = formatStatus(view);
         if (started && (!status.equals(lastStatus) || now - lastSentNanos >= intervalNanos)) {
             lastStatus = status;
             lastSentNanos = now;
             // Repeat READY=1 every time, because an earlier notification may have been lost.
             send("READY=1\nWATCHDOG=1\nSTATUS=" + status);
+        }
+    }
+
+    /**
+     * Sends the keep-alives in place of a core thread that has stalled, but only while a test write is blocked too.
+     * Needs a dedicated thread. Returns when the latch is released, or at once if the watchdog is disabled.
+     */
+    void keepAliveWhileDiskIsBlocked(DiskProbe disk, CountDownLatch stopped) {
+        Optional<Duration> timeout = manager.flatMap(ServiceManager::watchdogTimeout);
+        if (timeout.isEmpty()) {
+            return;
+        }
+        Duration interval = timeout.get().dividedBy(CHECKS_PER_TIMEOUT);
+        try {
+            while (!stopped.await(interval.toNanos(), TimeUnit.NANOSECONDS)) {
+                boolean coreStalled = System.nanoTime() - lastEventNanos >= interval.toNanos();
+                if (coreStalled && disk.test(interval) == Write.BLOCKED) {
+                    send("WATCHDOG=1"); // Nothing is logged, because the log may be on the same storage.
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

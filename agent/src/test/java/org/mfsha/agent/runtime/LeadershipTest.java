@@ -195,7 +195,7 @@ final class LeadershipTest {
     void reportsHangWithoutSuccessorUntilSuspension() throws Exception {
         lead(Settings.DEFAULT.withHangMillis(1_000));
 
-        node.awaitProblem("so it is restarted only after 30 s");
+        node.awaitProblem("so it is kept until the storage responds");
         node.execute(new Action.Suspend());
 
         assertThat(node.nextEvent()).isEqualTo(new Event.MasterResponsive(2));
@@ -207,7 +207,7 @@ final class LeadershipTest {
 
         node.reconfigure(settings -> settings.withHangMillis(100));
 
-        node.awaitProblem("so it is restarted only after 30 s");
+        node.awaitProblem("so it is kept until the storage responds");
     }
 
     @Test

@@ -2,19 +2,24 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.DiskProbe;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.core.NodeKind;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeSocket;
@@ -24,10 +29,13 @@ import org.mfsha.linux.ServiceManager;
 final class SystemdNotifierTest {
     private static final String THREE_MICROSECONDS = "3";
     private static final String ONE_HOUR = "3600000000";
+    private static final String TEN_SECONDS = "10000000";
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     private Path directory;
 
+    private final CountDownLatch stopped = new CountDownLatch(1);
     private NativeSocket manager;
 
     @BeforeEach
@@ -43,6 +51,7 @@ final class SystemdNotifierTest {
 
     @AfterEach
     void close() throws LinuxException {
+        stopped.countDown();
         manager.close();
     }
 
@@ -92,6 +101,50 @@ final class SystemdNotifierTest {
 
         notifier.observe(Views.following("m1"));
         assertThat(received()).get().asString().endsWith("STATUS=standby; m1 is the leader in epoch 1");
+    }
+
+    /** Starts the thread that stands in for a core thread which handles no events. */
+    private Thread watchStalledCore(String timeoutMicros) throws IOException {
+        SystemdNotifier notifier = notifierWithWatchdogTimeout(timeoutMicros);
+        var disk = new DiskProbe(directory.resolve("probe"));
+        return Thread.ofPlatform().daemon().start(() -> notifier.keepAliveWhileDiskIsBlocked(disk, stopped));
+    }
+
+    @Test
+    void keepsStalledCoreAliveWhileTheDiskIsBlocked() throws Exception {
+        Path spare = Files.createFile(directory.resolve("probe.spare"));
+        // While another process holds a lease on the file, opening it for writing blocks (fcntl(2), F_SETLEASE).
+        Process holder = new ProcessBuilder("python3", "-c", """
+                import fcntl, signal, sys
+                signal.signal(signal.SIGIO, signal.SIG_IGN)
+                file = open(sys.argv[1])
+                fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK)
+                print("held", flush=True)
+                sys.stdin.read()
+                """, spare.toString()).start();
+        try {
+            assertThat(holder.inputReader().readLine()).isEqualTo("held");
+            Thread watcher = watchStalledCore("100000");
+            for (int keepAlives = 0; keepAlives < 3; keepAlives++) {
+                assertThat(manager.receive(TIMEOUT).map(bytes -> new String(bytes, StandardCharsets.UTF_8)))
+                        .contains("WATCHDOG=1");
+            }
+            stopped.countDown();
+            assertThat(watcher.join(TIMEOUT)).isTrue();
+        } finally {
+            holder.destroy();
+        }
+        Await.until("the end of the write", () -> Files.exists(directory.resolve("probe")) && Files.exists(spare));
+    }
+
+    @Test
+    void letsWatchdogKillStalledCoreIfTheDiskResponds() throws Exception {
+        Thread watcher = watchStalledCore(TEN_SECONDS);
+        Await.until("a test write", () -> Files.exists(directory.resolve("probe")));
+        stopped.countDown();
+
+        assertThat(watcher.join(TIMEOUT)).isTrue();
+        assertThat(received()).isEmpty();
     }
 
     /**

@@ -2,6 +2,7 @@ package org.mfsha.core.replica;
 
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -34,6 +35,12 @@ public final class StepDownPolicy {
     private final Limits limits;
     private final Set<Cause> hadSuccessor = EnumSet.noneOf(Cause.class);
     private boolean couldBeReplaced;
+
+    /** The length of the current hang at its latest report. */
+    private long reportedNanos;
+
+    /** The part of the current hang during which the storage was stalled. */
+    private long stalledNanos;
 
     /** Separate, so that many failbacks do not delay a switchover that ends an outage. */
     private final Map<Cause, Backoff> backoffs = new EnumMap<>(Cause.class);
@@ -72,13 +79,51 @@ public final class StepDownPolicy {
         record Kill() implements Decision {}
     }
 
+    /** The outcome of a test write to a voter's disk. */
+    public enum Write {
+        SUCCEEDED,
+        /** The disk responds with an error. A full disk does so, although its node can still vote. */
+        FAILED,
+        /** The write has not ended, or the voter does not reply. */
+        BLOCKED
+    }
+
+    /**
+     * A voter, as seen while mfsmaster hangs.
+     *
+     * @param candidate whether it can run mfsmaster
+     * @param hotStandby whether it reports that it could take over
+     */
+    public record Voter(Write write, boolean candidate, boolean hotStandby) {}
+
     /**
      * The other nodes, as seen while mfsmaster hangs.
      *
      * @param hotStandby whether a standby could take over, and has just written to its disk
      * @param quorum whether a quorum has just written to its disks, which an election requires
+     * @param stalled whether so many writes are blocked that no other mfsmaster could start to serve
      */
-    public record Successors(boolean hotStandby, boolean quorum) {
+    public record Successors(boolean hotStandby, boolean quorum, boolean stalled) {
+        /**
+         * Evaluates the test writes.
+         *
+         * @param voters all voters, including the leader and those that are unreachable
+         * @param external whether an external failover manager elects the leader, which needs no quorum
+         */
+        public static Successors of(List<Voter> voters, boolean external) {
+            int quorum = external ? 0 : voters.size() / 2 + 1;
+            List<Voter> responding = voters.stream()
+                    .filter(voter -> voter.write() != Write.BLOCKED)
+                    .toList();
+            List<Voter> writing = voters.stream()
+                    .filter(voter -> voter.write() == Write.SUCCEEDED)
+                    .toList();
+            return new Successors(
+                    writing.stream().anyMatch(Voter::hotStandby),
+                    writing.size() >= quorum,
+                    responding.size() < quorum || responding.stream().noneMatch(Voter::candidate));
+        }
+
         public boolean canTakeOver() {
             return hotStandby && quorum;
         }
@@ -89,7 +134,9 @@ public final class StepDownPolicy {
     }
 
     /**
-     * Decides about an mfsmaster that does not respond.
+     * Decides about an mfsmaster that does not respond. While the storage is stalled, mfsmaster is never killed: it
+     * continues as soon as the stall ends, whereas a new one would first have to load the metadata. That time does not
+     * count towards the timeout for a restart either.
      *
      * @param hangNanos the time since its last reply
      * @param loadNanos how long it took to load the metadata
@@ -99,7 +146,14 @@ public final class StepDownPolicy {
     public Decision onHang(long hangNanos, long loadNanos, Successors successors, boolean prompt) {
         boolean confirmed = prompt || couldBeReplaced;
         couldBeReplaced = successors.canTakeOver();
-        long timeout = Math.max(limits.minHangNanos(), RELOAD_MARGIN * loadNanos);
+        long sinceLastReport = hangNanos - reportedNanos;
+        reportedNanos = hangNanos;
+        if (successors.stalled()) {
+            stalledNanos += sinceLastReport;
+            return new Decision.Stay("too few nodes can write to their disks for another mfsmaster to start,"
+                    + " so it is kept until the storage responds");
+        }
+        long timeout = Math.max(limits.minHangNanos(), RELOAD_MARGIN * loadNanos) + stalledNanos;
         if ((couldBeReplaced && confirmed) || hangNanos >= timeout) {
             return new Decision.Kill();
         }
@@ -107,7 +161,7 @@ public final class StepDownPolicy {
             return new Decision.Stay("it is replaced unless it replies now");
         }
         return new Decision.Stay((successors.hotStandby()
-                        ? "the disks of a quorum do not respond"
+                        ? "a quorum could not write to its disks"
                         : "no hot standby with a responding disk is available")
                 + ", so it is restarted only after "
                 + timeout / SECOND + " s");
@@ -116,6 +170,8 @@ public final class StepDownPolicy {
     /** Records the end of a hang. */
     public void onResponsive() {
         couldBeReplaced = false;
+        reportedNanos = 0;
+        stalledNanos = 0;
     }
 
     /**

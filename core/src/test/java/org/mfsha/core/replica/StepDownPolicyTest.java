@@ -5,16 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.StepDownPolicy.Decision;
 import org.mfsha.core.replica.StepDownPolicy.Successors;
+import org.mfsha.core.replica.StepDownPolicy.Voter;
+import org.mfsha.core.replica.StepDownPolicy.Write;
 
 final class StepDownPolicyTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final long DAY = Duration.ofDays(1).toNanos();
+    private static final Successors STALLED = new Successors(false, false, true);
+    private static final Successors NO_STANDBY = new Successors(false, true, false);
 
     private final StepDownPolicy policy = new StepDownPolicy(StepDownPolicy.DEFAULT_LIMITS);
 
@@ -29,21 +34,85 @@ final class StepDownPolicyTest {
     })
     void killsHungMasterOnlyIfThatShortensTheOutage(
             long hangSeconds, long loadSeconds, boolean hotStandby, boolean quorum, boolean kills) {
-        Decision decision =
-                policy.onHang(hangSeconds * SECOND, loadSeconds * SECOND, new Successors(hotStandby, quorum), true);
+        Decision decision = policy.onHang(
+                hangSeconds * SECOND, loadSeconds * SECOND, new Successors(hotStandby, quorum, false), true);
 
         assertThat(decision).isInstanceOf(kills ? Decision.Kill.class : Decision.Stay.class);
     }
 
     @Test
     void masterGetsTimeToReplyAfterASharedStallHasEnded() {
-        var ready = new Successors(true, true);
-        policy.onHang(11 * SECOND, SECOND, new Successors(false, false), false);
+        var ready = new Successors(true, true, false);
+        policy.onHang(11 * SECOND, SECOND, STALLED, false);
         assertThat(policy.onHang(12 * SECOND, SECOND, ready, false)).isInstanceOf(Decision.Stay.class);
         policy.onResponsive();
 
         assertThat(policy.onHang(3 * SECOND, SECOND, ready, false)).isInstanceOf(Decision.Stay.class);
         assertThat(policy.onHang(4 * SECOND, SECOND, ready, false)).isInstanceOf(Decision.Kill.class);
+    }
+
+    private boolean killsAfter(long hangSeconds, Successors successors) {
+        return policy.onHang(hangSeconds * SECOND, SECOND, successors, false) instanceof Decision.Kill;
+    }
+
+    @Test
+    void keepsMasterThroughoutAStallOfAnyLength() {
+        assertThat(IntStream.of(3, 30, 75, 86_400)).noneMatch(seconds -> killsAfter(seconds, STALLED));
+    }
+
+    @Test
+    void restartsMasterThatStillHangsForTheTimeoutAfterAStall() {
+        assertThat(killsAfter(75, STALLED)).isFalse();
+        assertThat(killsAfter(76, NO_STANDBY)).isFalse();
+        assertThat(killsAfter(104, NO_STANDBY)).isFalse();
+        assertThat(killsAfter(105, NO_STANDBY)).isTrue();
+    }
+
+    @Test
+    void restartsHungMasterIfSlowDisksRespondOnlyAtEveryThirdReport() {
+        assertThat(IntStream.rangeClosed(1, 1_000)
+                        .filter(seconds -> killsAfter(seconds, seconds % 3 == 0 ? NO_STANDBY : STALLED))
+                        .findFirst())
+                .hasValue(90);
+    }
+
+    @Test
+    void stallDoesNotDelayTheRestartInALaterHang() {
+        assertThat(killsAfter(75, STALLED)).isFalse();
+        policy.onResponsive();
+
+        assertThat(killsAfter(3, STALLED)).isFalse();
+        assertThat(killsAfter(32, NO_STANDBY)).isFalse();
+        assertThat(killsAfter(33, NO_STANDBY)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // the leader, a hot standby, the witnesses, external election, a takeover is possible, stalled
+        "BLOCKED,SUCCEEDED,SUCCEEDED,false,true,false",
+        "BLOCKED,BLOCKED,BLOCKED,false,false,true",
+        "BLOCKED,BLOCKED,SUCCEEDED,false,false,true",
+        "BLOCKED,SUCCEEDED,BLOCKED,false,false,true",
+        "SUCCEEDED,BLOCKED,BLOCKED,false,false,true",
+        "SUCCEEDED,BLOCKED,SUCCEEDED,false,false,false",
+        "FAILED,FAILED,SUCCEEDED,false,false,false",
+        "BLOCKED,BLOCKED,SUCCEEDED SUCCEEDED SUCCEEDED,false,false,true",
+        "BLOCKED,BLOCKED,'',true,false,true",
+        "BLOCKED,SUCCEEDED,'',true,true,false",
+        "SUCCEEDED,BLOCKED,'',true,false,false"
+    })
+    void storageIsStalledUnlessTheDisksOfAQuorumAndOfACandidateRespond(
+            Write leader, Write standby, String witnesses, boolean external, boolean canTakeOver, boolean stalled) {
+        List<Voter> voters = Stream.concat(
+                        Stream.of(new Voter(leader, true, false), new Voter(standby, true, true)),
+                        Stream.of(witnesses.split(" "))
+                                .filter(write -> !write.isEmpty())
+                                .map(write -> new Voter(Write.valueOf(write), false, false)))
+                .toList();
+
+        assertThat(Successors.of(voters, external))
+                .returns(canTakeOver, Successors::canTakeOver)
+                .returns(stalled, Successors::stalled);
     }
 
     private boolean switchesOver(Cause cause, long lastedSeconds, boolean hasSuccessor, long now) {

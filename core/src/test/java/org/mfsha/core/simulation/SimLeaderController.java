@@ -111,7 +111,7 @@ final class SimLeaderController {
                         && other.isResponsive()
                         && other.runtime().isHot()
                         && world.network().isConnected(node.id(), other.id()));
-        if (stepDown.onHang(lasted, LOAD_TIME, new StepDownPolicy.Successors(hasSuccessor, true), true)
+        if (stepDown.onHang(lasted, LOAD_TIME, new StepDownPolicy.Successors(hasSuccessor, true, false), true)
                 instanceof StepDownPolicy.Decision.Kill) {
             if (!hasSuccessor && lasted < LOAD_TIME) {
                 throw new Violation(
