@@ -152,10 +152,12 @@ public final class ActiveMaster implements AutoCloseable {
                 new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
     }
 
-    /** Starts the broadcast of client connections and synchronous replication. */
+    /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */
     void start(SynchronousStandbys.Mode syncMode) {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
+        var wakeup = new ChunkserverWakeup(connections::listChunkservers);
+        Workers.startOptional("wake-chunkservers", Workers.Priority.INHERITED, () -> wakeup.runUntil(closed));
         sync.setMode(syncMode);
         recovery.watchHeldReplies(sync::heldSinceNanos);
     }

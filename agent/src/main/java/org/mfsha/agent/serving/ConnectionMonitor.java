@@ -83,7 +83,8 @@ final class ConnectionMonitor {
                 chunkservers.problem().stream().map(ProblemId.NO_CHUNKSERVERS::problem));
     }
 
-    private ChunkserverList listChunkservers() throws IOException {
+    /** Requests mfsmaster's list of chunkservers. May be called by any thread. */
+    ChunkserverList listChunkservers() throws IOException {
         try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
             return probe.chunkservers();
         }

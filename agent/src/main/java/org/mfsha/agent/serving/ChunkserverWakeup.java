@@ -1,0 +1,90 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+
+/**
+ * Connects once to each chunkserver that is absent after a takeover, so that it notices a dead connection to a previous
+ * master. The tickles do not suffice, because the new leader may not know that connection. {@link #runUntil} needs a
+ * dedicated thread.
+ *
+ * <p>A chunkserver checks the timeouts of that connection only when {@code poll} reports an event on any of its sockets
+ * (main.c, mainloop, 4.59.2; 3.0.117 checks them every 10 ms). It sends nothing while it waits for the reply to its
+ * registration (masterconn.c), so without a client it would wait forever.
+ */
+final class ChunkserverWakeup {
+    private static final Logger LOG = System.getLogger(ChunkserverWakeup.class.getName());
+
+    /** A chunkserver tests a connection only if it has sent nothing for a second (masterconn.c, masterconn_serve). */
+    private static final long FIRST_DELAY_MILLIS = 1_000;
+
+    private static final long MAX_DELAY_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    private final ChunkserverWatch.Source source;
+
+    /** The endpoints of the chunkservers that have connected to this master, or have accepted a connection. */
+    private final Set<String> awake = ConcurrentHashMap.newKeySet();
+
+    ChunkserverWakeup(ChunkserverWatch.Source source) {
+        this.source = source;
+    }
+
+    /**
+     * Runs until all chunkservers are awake, or the latch is released. Failures are retried at growing intervals,
+     * because the network may return later than the nodes after a power failure.
+     */
+    void runUntil(CountDownLatch closed) {
+        try {
+            long delayMillis = FIRST_DELAY_MILLIS;
+            while (!closed.await(delayMillis, TimeUnit.MILLISECONDS) && !wakeAbsent()) {
+                delayMillis = Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Tries all remaining chunkservers in parallel, for up to two seconds. Returns whether all are awake now. */
+    boolean wakeAbsent() throws InterruptedException {
+        List<Chunkserver> servers;
+        try {
+            servers = source.list().servers();
+        } catch (IOException e) {
+            // An mfsmaster that does not reply is reported by the health check.
+            LOG.log(Level.DEBUG, "could not list the chunkservers: {0}", e.getMessage());
+            return false;
+        }
+        servers.stream().filter(Chunkserver::connected).forEach(server -> awake.add(server.endpoint()));
+        List<Thread> attempts = servers.stream()
+                .filter(server -> !awake.contains(server.endpoint()))
+                .map(server -> Workers.startVirtual("wake-chunkserver", () -> wake(server)))
+                .toList();
+        for (Thread attempt : attempts) {
+            attempt.join(); // The probe has a timeout.
+        }
+        return servers.stream().map(Chunkserver::endpoint).allMatch(awake::contains);
+    }
+
+    private void wake(Chunkserver server) {
+        try {
+            ChunkserverProbe.connect(new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port()))
+                    .close();
+            awake.add(server.endpoint());
+        } catch (IOException e) {
+            // The chunkserver may have been stopped on purpose, and the recovery reports those that it awaits.
+            LOG.log(Level.DEBUG, "could not connect to chunkserver {0}: {1}", server.endpoint(), e.getMessage());
+        }
+    }
+}
