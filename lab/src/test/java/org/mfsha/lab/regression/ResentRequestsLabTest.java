@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -86,11 +87,99 @@ class ResentRequestsLabTest extends TwoMountsTests {
         Path lock = Files.createFile(first.resolve("lock, 100%"));
         Future<Boolean> removed = loseReply(UNLINK_REPLY, "|UNLINK(", () -> Files.deleteIfExists(lock));
         Path next = Files.createFile(second.resolve(lock.getFileName()));
+        // The kernel revalidates a name without the directory's lock, so this lookup can precede the resent unlink.
+        Future<Boolean> found = inBackground(() -> Files.exists(lock));
         loseLeader();
 
         assertThatThrownBy(() -> result(removed)).hasMessageContaining("Input/output error");
+        assertThat(result(found)).isTrue();
         assertThat(next).exists();
         assertHistoryNames("removal in inode 1");
+    }
+
+    /** A rename that is in flight at the crash still fails, which is the case for about a millisecond per file. */
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void hostLossesRarelyFailTheRenameOfAFileFromAnotherMount() throws Exception {
+        List<String> errors = new ArrayList<>();
+        for (int loss = 0; loss < HOST_LOSSES; loss++) {
+            resetSharedCluster();
+            awaitSteadyState();
+            try (var inbox = new Inbox(Files.createTempDirectory(first, "inbox"), second)) {
+                inbox.awaitFiles(3);
+                // Spreads the losses over the period of the loop.
+                Thread.sleep(Inbox.PROCESSING_TIME.multipliedBy(loss).dividedBy(HOST_LOSSES - 2));
+                loseLeader();
+                awaitRecovery();
+                inbox.awaitFiles(2);
+                errors.addAll(inbox.errors);
+            }
+        }
+        System.out.println("errors of mv in " + HOST_LOSSES + " host losses: " + errors);
+        assertThat(errors).hasSizeLessThanOrEqualTo(1);
+    }
+
+    /** One mount creates a file whenever it is missing. The other reads the file, and renames it a little later. */
+    private static final class Inbox implements AutoCloseable {
+        static final Duration PROCESSING_TIME = Duration.ofMillis(300);
+        private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+        final List<String> errors = new CopyOnWriteArrayList<>();
+        private final AtomicInteger files = new AtomicInteger();
+        private final List<Future<Object>> jobs;
+        private volatile boolean stopped;
+
+        Inbox(Path directory, Path otherMount) {
+            Path file = directory.resolve("data.csv");
+            Path sameFile = otherMount.resolve(directory.getFileName()).resolve(file.getFileName());
+            jobs = List.of(inBackground(() -> produce(file)), inBackground(() -> consume(sameFile)));
+        }
+
+        private Object produce(Path file) throws IOException, InterruptedException {
+            while (!stopped) {
+                if (!Files.exists(file)) {
+                    Files.writeString(file, "data");
+                }
+                Thread.sleep(POLL_INTERVAL);
+            }
+            return file;
+        }
+
+        private Object consume(Path file) throws IOException, InterruptedException {
+            while (!stopped) {
+                if (Files.exists(file)) {
+                    Files.readString(file);
+                    Thread.sleep(PROCESSING_TIME);
+                    Process mv = new ProcessBuilder("mv", file.toString(), file + "." + files.get()).start();
+                    if (mv.waitFor() != 0) {
+                        errors.add(mv.errorReader().readLine());
+                    }
+                    files.incrementAndGet();
+                }
+                Thread.sleep(POLL_INTERVAL);
+            }
+            return file;
+        }
+
+        void awaitFiles(int count) throws Exception {
+            int target = files.get() + count;
+            Await.until(
+                    "renamed files",
+                    Cluster.TIMEOUT,
+                    () -> files.get() >= target || jobs.stream().anyMatch(Future::isDone));
+        }
+
+        @Override
+        public void close() throws IOException {
+            stopped = true;
+            for (Future<Object> job : jobs) {
+                try {
+                    result(job);
+                } catch (Exception e) {
+                    throw new IOException("a job of the inbox failed", e);
+                }
+            }
+        }
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
  * corrected, and {@link ResentRequests} and {@link RolledBackWrites} the requests that fail. Everything else passes unchanged. A delayed request
  * never delays another one. Each request gets exactly one reply, and is repeated only after the master has refused it,
- * or by {@link SnapshotReads}.
+ * or if it changes nothing.
  *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes
  * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
@@ -68,7 +68,7 @@ public final class RecoveryPolicy {
         this.rolledBack = new RolledBackWrites(inherited, now);
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
-                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, now);
+                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
     }
 
     /** Records that the master has all append reservations of these sessions, so that no append waits for them. */
@@ -451,6 +451,8 @@ public final class RecoveryPolicy {
             onChunkReply(request, request.slot.get(), reply, now);
         } else if (Messages.status(reply) == Messages.EINTR && request.client.takeInterruption(request)) {
             scheduler.requeue(request);
+        } else if (request.type == Messages.LOOKUP && resent.delaysLookup(request, now)) {
+            scheduler.requeue(request); // Another session has created the name while the lookup was in flight.
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
         } else if (request.type != Messages.CREATE || !resentCreates.startsVerifying(request, reply)) {

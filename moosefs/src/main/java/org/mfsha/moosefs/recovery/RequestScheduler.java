@@ -41,6 +41,7 @@ final class RequestScheduler {
     private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
     private final MissedInvalidations invalidations;
+    private final ResentRequests resent;
     private final Set<Request> delayed = new LinkedHashSet<>();
     private final Set<Slot> contended = new HashSet<>();
     private final Map<Long, Long> reconnectingUntil = new HashMap<>();
@@ -57,6 +58,7 @@ final class RequestScheduler {
             ChunkLocks locks,
             BufferedWrites bufferedWrites,
             MissedInvalidations invalidations,
+            ResentRequests resent,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
@@ -65,6 +67,7 @@ final class RequestScheduler {
         this.locks = locks;
         this.bufferedWrites = bufferedWrites;
         this.invalidations = invalidations;
+        this.resent = resent;
         if (inherited.writes().stream().anyMatch(write -> write.shared())) {
             snapshotReads.enable();
         }
@@ -93,7 +96,7 @@ final class RequestScheduler {
         pacingTurn = turn;
     }
 
-    /** Queues a lock request that the proxy has interrupted. It does not count towards {@link #delayedTotal}. */
+    /** Queues a request whose reply the proxy has discarded. It does not count towards {@link #delayedTotal}. */
     void requeue(Request request) {
         delayed.add(request);
     }
@@ -165,6 +168,7 @@ final class RequestScheduler {
                 Messages.reservesAppend(request.packet)
                         ? hasAllReservations(Messages.inode(request.packet)) || hasFinalLength(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
+            case Messages.LOOKUP -> !resent.delaysLookup(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown();

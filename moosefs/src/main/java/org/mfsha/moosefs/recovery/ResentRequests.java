@@ -28,6 +28,10 @@ import org.mfsha.moosefs.wire.Packet;
  * resending, and is the first with its message id on the connection: the id names a thread, which waits for the reply
  * (mastercomm.c, fs_sendandreceive). The kernel also serializes a mount's changes to a directory, so an earlier request
  * for the same name proves that none is waiting to be resent.
+ *
+ * <p>A lookup proves nothing, because the kernel revalidates a name without the directory's lock. However, the kernel
+ * looks a file up before it removes or renames it. Such lookups are therefore delayed until the session has resent its
+ * requests, so that a new removal arrives after that time and does not fail.
  */
 final class ResentRequests {
     /** After a switchover, a mount that reconnects within this time was reachable, and has received its replies. */
@@ -107,6 +111,7 @@ final class ResentRequests {
     /** For a removed name that may exist again: the sessions that have created it, or have used it since. */
     private final Map<Name, Set<Long>> users = new HashMap<>();
 
+    private final Set<Name> exchanged = new HashSet<>();
     private final List<ResendReport.Failure> failures = new ArrayList<>();
     private boolean repliesDelivered;
 
@@ -118,6 +123,11 @@ final class ResentRequests {
         this.sessions = sessions;
         this.startedAt = now;
         changes.removals().forEach((name, creator) -> creator.ifPresent(session -> used(name, session)));
+        for (Operation operation : changes.operations()) {
+            if (operation instanceof Exchange(Name source, Name target)) {
+                exchanged.addAll(List.of(source, target));
+            }
+        }
     }
 
     /** Records that the previous master sent the replies to all changes before it stopped. */
@@ -171,6 +181,27 @@ final class ResentRequests {
         return refusal;
     }
 
+    /** Returns whether a removal or an exchange of the name in this LOOKUP request could fail with EIO now. */
+    boolean delaysLookup(Request lookup, long now) {
+        long session = lookup.session();
+        Connection connection = connections.get(lookup.client);
+        if (connection == null || !connection.missedReplies || !sessions.isResending(session, now)) {
+            return false;
+        }
+        try {
+            Name name = name(ByteBuffer.wrap(lookup.packet.payload()).position(Integer.BYTES), session);
+            return exchanged.contains(name) || (changes.removals().containsKey(name) && mayBeForeign(name, session));
+        } catch (BufferUnderflowException _) {
+            return false; // The master rejects it.
+        }
+    }
+
+    /** Returns whether another session may have created the removed name again. */
+    private boolean mayBeForeign(Name name, long session) {
+        Set<Long> known = users.get(name);
+        return known == null ? !namesKnown : !known.contains(session);
+    }
+
     private void used(Name name, long session) {
         Set<Long> known = users.computeIfAbsent(name, _ -> new HashSet<>());
         if (known.size() < MAX_USERS) {
@@ -191,14 +222,11 @@ final class ResentRequests {
     }
 
     private Optional<Integer> removalStatus(Name name, long session) {
-        Set<Long> known = users.get(name);
-        if (known == null && namesKnown) {
-            // The master would reply the same, unless another connection's creation overtook the request.
-            return Optional.of(ENOENT);
+        if (mayBeForeign(name, session)) {
+            return fail("removal in inode " + name.directory(), session, display(name));
         }
-        return known != null && known.contains(session)
-                ? Optional.empty()
-                : fail("removal in inode " + name.directory(), session, display(name));
+        // The master would reply ENOENT too, unless another connection's creation overtook the request.
+        return users.containsKey(name) ? Optional.empty() : Optional.of(ENOENT);
     }
 
     private Optional<Integer> fail(Operation operation, long session) {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
@@ -40,7 +41,7 @@ final class ResentRequestsTest {
                 complete,
                 Set.of(1L, 2L),
                 Map.of(new Name(9, "gone"), OptionalLong.empty(), new Name(9, "lock"), OptionalLong.of(2)),
-                Map.of(1L, 9L, 2L, 9L));
+                Map.of(1L, 9L, 2L, 9L, 3L, 9L));
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
         return new Scenario(inherited, true, Duration.ofMillis(600));
@@ -99,10 +100,58 @@ final class ResentRequestsTest {
     @Test
     void forwardsExchangeOfThreadThatHasSentAnotherRequest() {
         Mount mount = scenario.reconnect(1);
-        mount.assertForwarded(lookup(1, "a"));
+        mount.assertForwarded(lookup(1, "other"));
         mount.assertDelivered(status(406, 1, ENOENT));
 
         mount.assertForwarded(exchange(1));
+    }
+
+    static Stream<Arguments> requestsAfterALookup() {
+        return Stream.of(Arguments.of("lock", rename(2, "lock", "old", 0)), Arguments.of("b", exchange(2)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("requestsAfterALookup")
+    void delaysLookupSoThatTheNewRequestAfterItDoesNotFail(String name, Packet request) {
+        Mount mount = scenario.reconnect(1);
+        mount.assertDelayed(lookup(1, name));
+
+        scenario.advance(700);
+
+        mount.assertMasterReceived(lookup(1, name));
+        mount.assertForwarded(request);
+    }
+
+    /** The kernel revalidates a name for {@code stat} while a removal holds the directory's lock. */
+    @ParameterizedTest
+    @MethodSource("requestsAfterALookup")
+    void failsResentRequestThatALookupHasOvertaken(String name, Packet request) {
+        Mount mount = scenario.reconnect(1);
+        mount.assertDelayed(lookup(1, name));
+
+        assertFails(mount, request, EIO);
+    }
+
+    @Test
+    void repeatsLookupThatACreationHasOvertaken() {
+        Mount mount = scenario.reconnect(1);
+        mount.assertForwarded(lookup(1, "gone"));
+        scenario.reconnect(2).assertForwarded(ClientPackets.create(1, "gone"));
+        mount.masterSends(ClientPackets.lookupReply(1, 7, 0));
+
+        scenario.advance(700);
+
+        mount.assertClientReceived();
+        mount.assertMasterReceived(lookup(1, "gone"));
+    }
+
+    @Test
+    void forwardsLookupOfNameWhoseRemovalWouldNotFail() {
+        scenario.reconnect(1).assertForwarded(lookup(1, "gone"));
+        scenario.reconnect(2).assertForwarded(lookup(1, "lock"));
+
+        scenario.policy.repliesDelivered();
+        scenario.reconnect(3).assertForwarded(lookup(1, "lock"));
     }
 
     @Test

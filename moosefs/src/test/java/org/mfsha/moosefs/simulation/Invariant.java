@@ -20,6 +20,8 @@ enum Invariant {
     SNAPSHOTS_DO_NOT_CHANGE,
     /** Each request gets one reply, and the handover causes no second execution. */
     ONE_REPLY,
+    /** A resent removal does not remove a file that another mount has created since. */
+    NO_REPEATED_REMOVAL,
     /** A takeover alone makes no operation fail. */
     NO_ERROR,
     /** After the last fault, all operations finish and all mounts connect directly. */

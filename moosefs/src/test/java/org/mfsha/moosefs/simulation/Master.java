@@ -101,6 +101,10 @@ final class Master {
         storedAt = Math.max(storedAt, heldUntil);
     }
 
+    boolean hasHeldReplies() {
+        return heldUntil > 0;
+    }
+
     OptionalLong repliesHeldSince(long minDuration) {
         return events.now() < heldUntil && events.now() - heldSince >= minDuration
                 ? OptionalLong.of(heldSince)
@@ -166,8 +170,37 @@ final class Master {
             case Wire.SNAPSHOT -> snapshot(request, in.getInt(), in.getInt());
             case Wire.CHECK -> check(request, in);
             case Wire.REPAIR -> repair(request, in.getInt(), in.limit() % Integer.BYTES == 1);
+            case Wire.LOOKUP -> reply(request, new Wire().u8(metadata.inbox == 0 ? Wire.ENOENT : Wire.OK));
+            case Wire.CREATE -> createInInbox(request);
+            case Wire.UNLINK -> removeFromInbox(request);
             default -> throw new IllegalStateException("unknown request " + request.packet.type());
         }
+    }
+
+    private void createInInbox(Request request) {
+        if (metadata.inbox != 0) {
+            refuse(request, 0, Wire.EEXIST);
+            return;
+        }
+        int inode = simulation.newInode();
+        log(0, "CREATE(1," + Inbox.NAME + ",1,420,0,0,0,0):" + inode, state -> state.inbox = inode);
+        logWithPrevious("ACQUIRE(" + request.connection.mount.session + "," + inode + ")");
+        confirm(request, new Wire().u8(Wire.OK));
+    }
+
+    /** The entries of one request leave the host in one packet. */
+    private void logWithPrevious(String operation) {
+        changelog.add(new Entry(simulation.wallSeconds() + "|" + operation, 0, storedAt, _ -> {}));
+    }
+
+    private void removeFromInbox(Request request) {
+        if (metadata.inbox == 0) {
+            refuse(request, 0, Wire.ENOENT);
+            return;
+        }
+        simulation.inbox.orElseThrow().removing(metadata.inbox, request.connection);
+        log(0, "UNLINK(1," + Inbox.NAME + "):" + metadata.inbox, state -> state.inbox = 0);
+        confirm(request, new Wire().u8(Wire.OK));
     }
 
     private void reply(Request request, Wire fields) {

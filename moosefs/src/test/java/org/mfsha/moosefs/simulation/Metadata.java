@@ -36,6 +36,9 @@ final class Metadata {
     final Map<Long, Chunk> chunks = new TreeMap<>();
     long nextChunkId = 1;
 
+    /** The inode that has the name of the {@link Inbox}; 0 for none. */
+    int inbox;
+
     File file(int inode) {
         return requireNonNull(files.get(inode));
     }

@@ -101,7 +101,16 @@ final class Mount {
 
     /** Sends a request until it is answered, which is fs_sendandreceive. The result is empty if the mount gives up. */
     void call(int type, int inode, Wire fields, Consumer<Optional<Packet>> caller) {
-        int id = 1;
+        call(1, type, inode, fields, caller);
+    }
+
+    /** Sends a request for a name. The kernel passes each request to another of the ten threads. */
+    void callInAnyThread(int type, Wire fields, Consumer<Optional<Packet>> caller) {
+        call(1 + events.below(10), type, 0, fields, caller);
+    }
+
+    private void call(int firstId, int type, int inode, Wire fields, Consumer<Optional<Packet>> caller) {
+        int id = firstId;
         while (calls.containsKey(id)) {
             id++;
         }

@@ -44,6 +44,7 @@ final class RecoverySimulationTest {
                 "NO_STALE_READ",
                 "NO_ERASED_CHUNK",
                 "TWO_COPIES",
+                "NO_REPEATED_REMOVAL",
                 "CHUNKS_EXIST",
                 "VERSIONS_EXIST"
             })

@@ -44,6 +44,7 @@ final class Simulation {
     final List<Mount> mounts = new ArrayList<>();
     final List<Chunkserver> chunkservers = new ArrayList<>();
     final Map<String, Long> counters = new TreeMap<>();
+    Optional<Inbox> inbox = Optional.empty();
 
     private final boolean proxied;
     private final Set<Invariant> checked;
@@ -102,6 +103,9 @@ final class Simulation {
         long takeoverAt = 2 * SECOND + events.between(0, settings.chunkserverFaults() > 50 ? 14 * SECOND : SECOND);
         for (int files = (int) events.between(1, 3); files > 0; files--) {
             addFile(takeoverAt);
+        }
+        if (events.percent(25)) {
+            inbox = Optional.of(new Inbox(this, mounts.getFirst(), mounts.getLast()));
         }
         if (events.percent(settings.chunkserverFaults())) {
             // Stalls the writes that are in progress at the takeover, or leaves outdated copies.
@@ -216,6 +220,9 @@ final class Simulation {
             // A crash does most harm just after an operation. Without one, it comes at a random time.
             String operation =
                     List.of("WRITE", "UNLOCK", "LENGTH", "TRUNC", "none").get(events.below(5));
+            if (inbox.isPresent() && events.percent(60)) {
+                operation = "UNLINK";
+            }
             var crash = new Crash(operation, () -> replaceMaster(takeovers, false, events.now()));
             count("crashes");
             imminentCrash = Optional.of(crash);

@@ -8,6 +8,8 @@ import org.mfsha.moosefs.wire.Packet;
 final class Wire {
     static final int GET_VERSION = 10;
     static final int REGISTER = 400;
+    static final int LOOKUP = 406;
+    static final int UNLINK = 420;
     static final int READ_CHUNK = 432;
     static final int WRITE_CHUNK = 434;
     static final int WRITE_CHUNK_END = 436;
@@ -15,6 +17,7 @@ final class Wire {
     static final int TRUNCATE = 464;
     static final int REPAIR = 466;
     static final int SNAPSHOT = 468;
+    static final int CREATE = 482;
     static final int CHUNK_HAS_CHANGED = 702;
     static final int FLENG_HAS_CHANGED = 703;
 
@@ -27,6 +30,7 @@ final class Wire {
     static final int CHUNKBUSY = 14;
     static final int NOTDONE = 16;
     static final int NOSPACE = 21;
+    static final int EIO = 22;
     static final int CSNOTPRESENT = 43;
     static final int EAGAIN = 45;
 
