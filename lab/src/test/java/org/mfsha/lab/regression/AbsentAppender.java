@@ -33,7 +33,11 @@ public final class AbsentAppender {
             } finally {
                 nft(cluster, "delete table ip fault");
             }
-            absent.force(true);
+            try (absent) {
+                absent.force(true);
+            } catch (IOException _) {
+                // The proxy fails a write whose offset it has given to another append. The content shows the loss.
+            }
         }
         try (var uncached = cluster.lab().mountTemporarily("client2")) {
             return Files.readString(uncached.path().resolve(name));

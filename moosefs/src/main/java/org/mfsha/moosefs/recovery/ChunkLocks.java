@@ -78,6 +78,11 @@ final class ChunkLocks {
         return slots.containsKey(new Owner(session, chunkId));
     }
 
+    boolean isHeld(long session, Slot slot) {
+        Lock lock = locks.get(slot);
+        return lock != null && lock.owner.session == session;
+    }
+
     /** Returns the position of a chunk if any session holds its lock. */
     Optional<Slot> slotOf(long chunkId) {
         return slots.entrySet().stream()

@@ -220,6 +220,13 @@ public final class Client {
         return new ArrayList<>(requests.values());
     }
 
+    /** Returns the number of append reservations that wait in the proxy. Each occupies a thread of the mount. */
+    long delayedAppends() {
+        return requests.values().stream()
+                .filter(request -> request.reservesAppend() && !request.isInFlight())
+                .count();
+    }
+
     Stream<String> describeInFlight(long now) {
         return requests.values().stream()
                 .filter(request -> request.isInFlight())

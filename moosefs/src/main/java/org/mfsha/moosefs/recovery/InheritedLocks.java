@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -290,8 +291,31 @@ final class InheritedLocks {
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
-        return byChunk.values().stream()
-                .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
+        return awaitedLocks(inode).findAny().isPresent();
+    }
+
+    private Stream<Lock> awaitedLocks(long inode) {
+        return byChunk.values().stream().filter(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
+    }
+
+    /**
+     * Returns whether each awaited lock of the file probably belongs to an absent session. A connected owner ends its
+     * write within seconds, unless it is stalled on an absent chunkserver.
+     */
+    boolean awaitsOnly(Predicate<Long> isAbsent, long inode, long now) {
+        return awaitedLocks(inode)
+                .allMatch(lock -> mayBeStalled(now)
+                        ? lock.possibleOwners.stream().allMatch(isAbsent)
+                        : lock.possibleOwners.stream().anyMatch(isAbsent));
+    }
+
+    /** Returns when the awaited writes to the file have certainly been aborted; {@code now} if there are none. */
+    long writesAbortedAt(long inode, long now) {
+        return now
+                + awaitedLocks(inode)
+                        .mapToLong(lock -> lock.writeAbortedAt - now)
+                        .max()
+                        .orElse(0);
     }
 
     /** Returns whether a write to the file may still be in progress although it is no longer awaited. */

@@ -187,6 +187,14 @@ final class Messages {
     }
 
     /**
+     * Returns whether the sender of a WRITE_CHUNK_END may retry its write even after an error. It does if it has reached
+     * no chunkserver, and then sends the length 0 (writedata.c, write_worker).
+     */
+    static boolean mayIgnoreReply(Packet end) {
+        return end.payload().length < 29 || endedLength(end) == 0;
+    }
+
+    /**
      * Builds a WRITE_CHUNK_END that only unlocks the chunk. With length 0 and no index, it modifies nothing and
      * triggers no notification.
      */

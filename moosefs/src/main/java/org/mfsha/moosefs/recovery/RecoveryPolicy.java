@@ -19,9 +19,9 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected, and {@link ResentRequests} and {@link RolledBackWrites} the requests that fail. Everything else passes unchanged. A delayed request
- * never delays another one. Each request gets exactly one reply, and is repeated only after the master has refused it,
- * or if it changes nothing.
+ * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link RolledBackWrites} the requests that
+ * fail. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly one
+ * reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes
  * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
@@ -141,6 +141,10 @@ public final class RecoveryPolicy {
                 return;
             }
             Request request = interpret(client, packet, now);
+            if (scheduler.overtaken.refuses(request, now)) {
+                client.endpoint.toClient(Messages.error(request.type, request.id, Messages.EIO));
+                return;
+            }
             track(request, now);
             noteArrival(request);
             scheduler.submit(request, now);
@@ -225,6 +229,7 @@ public final class RecoveryPolicy {
         }
         locks.expire(now);
         bufferedWrites.expire(now);
+        scheduler.overtaken.expire(now);
         scheduler.forwardDelayed(now);
         scheduler.snapshotReads.repeat(now);
         inheritedLocks.expire(sessions, progress, now).forEach(this::unlock);
@@ -251,6 +256,7 @@ public final class RecoveryPolicy {
         suspendedUntil = now;
         sessions.suspended(step);
         bufferedWrites.suspended(step);
+        scheduler.overtaken.suspended(step);
     }
 
     /** Returns whether the master would now reply correctly to every request without the proxy. */
@@ -266,6 +272,7 @@ public final class RecoveryPolicy {
         return !inheritedLocks.isEmpty()
                 || !bufferedWrites.isEmpty()
                 || rolledBack.awaited(now).findAny().isPresent()
+                || scheduler.overtaken.awaitsWrites(now)
                 || scheduler.delaysWriteEnd()
                 // After the handover, a successor would not learn how long this write sleeps if it fails again.
                 || clients.stream().anyMatch(RecoveryPolicy::hasResentWrite)
@@ -321,6 +328,7 @@ public final class RecoveryPolicy {
                         absent,
                         resentWrites,
                         inheritedLocks.describe(now),
+                        scheduler.overtaken.describe(now),
                         bufferedWrites.describe(),
                         rolledBack.awaited(now),
                         chunkRepair.describe())
@@ -373,6 +381,7 @@ public final class RecoveryPolicy {
             client.resumed = true;
             sessions.reconnected(client.session(), now);
             resent.reconnected(client, now);
+            scheduler.overtaken.arrived(client.session());
             if (client.isSupportedVersion()) {
                 missedInvalidations.of(client.session()).forEach(client.endpoint::toClient);
             }

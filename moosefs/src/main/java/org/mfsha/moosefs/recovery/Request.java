@@ -78,6 +78,10 @@ final class Request {
         return type == Messages.TRUNCATE && !Messages.reservesAppend(packet);
     }
 
+    boolean reservesAppend() {
+        return type == Messages.TRUNCATE && Messages.reservesAppend(packet);
+    }
+
     boolean changesData() {
         return type == Messages.WRITE_CHUNK || truncates();
     }

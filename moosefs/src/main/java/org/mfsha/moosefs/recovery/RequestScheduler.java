@@ -32,7 +32,14 @@ final class RequestScheduler {
     /** The time allowed for a client to reconnect after its handover, which takes two round trips. */
     static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
 
+    /**
+     * How many appends of one mount wait for an absent mount. Each occupies one of the mount's ten threads (libfuse 3.12
+     * and later, fuse_loop_mt.c), and its other operations need the rest.
+     */
+    static final int MAX_WAITING_APPENDS = 7;
+
     final SnapshotReads snapshotReads = new SnapshotReads();
+    final OvertakenWrites overtaken;
 
     private final InheritedState inherited;
     private final long startedAt;
@@ -68,6 +75,7 @@ final class RequestScheduler {
         this.bufferedWrites = bufferedWrites;
         this.invalidations = invalidations;
         this.resent = resent;
+        this.overtaken = new OvertakenWrites(inherited, sessions, locks, now);
         if (inherited.writes().stream().anyMatch(write -> write.shared())) {
             snapshotReads.enable();
         }
@@ -166,7 +174,7 @@ final class RequestScheduler {
             case Messages.WRITE_CHUNK -> registration.writable();
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet)
-                        ? hasAllReservations(Messages.inode(request.packet)) || hasFinalLength(request, now)
+                        ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
             case Messages.LOOKUP -> !resent.delaysLookup(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
@@ -204,6 +212,7 @@ final class RequestScheduler {
 
     void reservationsCarriedOver(Set<Long> ofSessions) {
         carriedOver = Set.copyOf(ofSessions);
+        overtaken.reservationsCarriedOver(ofSessions);
     }
 
     /** Returns whether the master knows every offset in the file that the previous master reserved. */
@@ -214,7 +223,8 @@ final class RequestScheduler {
     private void recordIfTimedOut(long inode, long now) {
         if (releasedByTimeout.size() < AppendRisks.MAX_INODES
                 && !hasAllReservations(inode)
-                && (inheritedLocks.hasTimedOut(inode, now)
+                && (overtaken.wasAppendedEarly(inode)
+                        || inheritedLocks.hasTimedOut(inode, now)
                         || bufferedWrites.hasTimedOut(inode)
                         || inherited.openers(inode).stream().anyMatch(session -> isAbsent(session, now)))) {
             releasedByTimeout.add(inode);
@@ -232,6 +242,34 @@ final class RequestScheduler {
                         .filter(session -> isAbsent(session, now))
                         .sorted()
                         .toList());
+    }
+
+    private boolean admitsAppend(Request request, long now) {
+        long inode = Messages.inode(request.packet);
+        return !overtaken.isFenced(request.session(), inode, now)
+                && (isSettled(request, now) || mustOvertake(request, now));
+    }
+
+    /** Returns whether no write from before the takeover is awaited in the file of this reservation. */
+    private boolean isSettled(Request request, long now) {
+        long inode = Messages.inode(request.packet);
+        return hasAllReservations(inode) || overtaken.wasAppendedEarly(inode) || hasFinalLength(request, now);
+    }
+
+    /**
+     * Returns whether an append stops waiting for absent mounts, because its own mount is running out of threads. If one
+     * of them returns with buffered data, that write fails instead ({@link OvertakenWrites}).
+     */
+    private boolean mustOvertake(Request request, long now) {
+        long inode = Messages.inode(request.packet);
+        return sessions.haveHadTimeToReconnect(now)
+                && overtaken.hasRoomFor(inode)
+                && !sessions.isResending(request.session(), now)
+                && !bufferedWrites.affects(inode)
+                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, now)
+                && inherited.openers(inode).stream()
+                        .allMatch(session -> overtaken.isAbsent(session) || !sessions.isPending(session, now))
+                && request.client.delayedAppends() > MAX_WAITING_APPENDS;
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */
@@ -285,8 +323,14 @@ final class RequestScheduler {
             packet = invalidations.forwardEnd(packet);
         } else if (request.type == Messages.READ_CHUNK) {
             packet = snapshotReads.forward(request, now);
-        } else if (request.type == Messages.TRUNCATE && Messages.reservesAppend(packet)) {
-            recordIfTimedOut(Messages.inode(packet), now);
+        } else if (request.reservesAppend()) {
+            long inode = Messages.inode(packet);
+            if (isSettled(request, now)) {
+                overtaken.appended(inode);
+            } else {
+                overtaken.appendedEarly(inode, inheritedLocks.writesAbortedAt(inode, now));
+            }
+            recordIfTimedOut(inode, now);
         }
         request.send(packet);
     }

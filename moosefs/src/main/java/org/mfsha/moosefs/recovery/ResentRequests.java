@@ -59,7 +59,6 @@ final class ResentRequests {
 
     private static final int RENAME_EXCHANGE = 1;
     private static final int ENOENT = 3;
-    private static final int EIO = 22;
     private static final long MOUNT_ROOT = 1;
 
     /** What a request would do. */
@@ -245,7 +244,7 @@ final class ResentRequests {
         if (failures.size() < ResendReport.MAX_FAILURES) {
             failures.add(new ResendReport.Failure(operation + " by session " + session, details));
         }
-        return Optional.of(EIO);
+        return Optional.of(Messages.EIO);
     }
 
     private static String display(Name name) {

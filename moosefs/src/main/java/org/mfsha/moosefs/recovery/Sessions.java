@@ -77,6 +77,11 @@ final class Sessions {
         absent.goneAt = Math.min(absent.goneAt, stragglersGoneAt);
     }
 
+    /** Returns whether a client that can reach the master, and has noticed the takeover, has reconnected by now. */
+    boolean haveHadTimeToReconnect(long now) {
+        return now - stragglersGoneAt >= 0;
+    }
+
     /** Records that the client has unmounted. */
     void closed(long id, long now) {
         disconnected(id, false, now);

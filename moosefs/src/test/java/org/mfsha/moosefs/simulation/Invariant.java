@@ -22,6 +22,8 @@ enum Invariant {
     ONE_REPLY,
     /** A resent removal does not remove a file that another mount has created since. */
     NO_REPEATED_REMOVAL,
+    /** Appends that wait for an absent mount do not occupy all threads of another mount for over 5 s. */
+    MOUNTS_STAY_RESPONSIVE,
     /** A takeover alone makes no operation fail. */
     NO_ERROR,
     /** After the last fault, all operations finish and all mounts connect directly. */

@@ -53,6 +53,9 @@ final class Ledger {
         boolean lostLock;
         boolean soleWriter;
 
+        /** Whether another append got its offset while its mount was absent, so that the proxy must fail it. */
+        boolean fenced;
+
         Change(OpenFile file, int cell, long value) {
             this.file = file;
             this.cell = cell;
@@ -89,6 +92,7 @@ final class Ledger {
     private final Map<Integer, Long> releasedAt = new HashMap<>();
     private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
     private final Map<Integer, Long> truncatedAt = new HashMap<>();
+    private final Set<OpenFile> overtakenFiles = new HashSet<>();
     private boolean errorsExpected;
     private long lastValue;
 
@@ -183,6 +187,9 @@ final class Ledger {
     Change append(OpenFile file, int cell) {
         simulation.count("appends");
         appended.add(file.inode);
+        simulation.mounts.stream()
+                .filter(mount -> isAbsent(mount) && mount.hasOpen(file.inode))
+                .forEach(mount -> overtakenFiles.add(mount.files.get(file.inode)));
         for (Change earlier : history(file.inode, cell)) {
             Optional<String> excuse = excuseForOverwriting(earlier);
             require(
@@ -190,10 +197,46 @@ final class Ledger {
                     Invariant.APPENDS_SURVIVE,
                     file.inode,
                     () -> file.mount + " overwrites " + earlier + ", which " + earlier.file.mount + " appended");
-            overwritten.add(new Cell(file.inode, cell));
+            earlier.fenced = isAbsent(earlier.file.mount) && !earlier.sleepsUncounted && !earlier.missed;
+            if (!earlier.fenced) {
+                overwritten.add(new Cell(file.inode, cell));
+            }
             excuse.ifPresent(reason -> simulation.count("appends overwritten: " + reason));
         }
         return add(file, cell, ++lastValue);
+    }
+
+    private boolean isAbsent(Mount mount) {
+        return mount.wasCutOff() && mount.registeredAt < simulation.master().startedAt;
+    }
+
+    /** Only the proxy that has admitted the other append can fail the overtaken ones. */
+    private void endFences(OpenFile file) {
+        changes.getOrDefault(file.inode, new TreeMap<>()).values().stream()
+                .flatMap(List::stream)
+                .filter(change -> change.fenced && change.file.equals(file) && !file.hasFailed())
+                .forEach(change -> {
+                    change.fenced = false;
+                    overwritten.add(new Cell(file.inode, change.cell));
+                });
+    }
+
+    /** Checks a mount 5 s after a takeover that was quick, and the only fault except for another mount's absence. */
+    void checkResponsive(Mount mount, Master master, long takeoverAt) {
+        boolean undisturbed = master.acceptsRequests()
+                && master.startedAt - takeoverAt < 2 * Events.SECOND
+                && !master.hasHeldReplies()
+                && !mount.wasCutOff()
+                && !mount.isDead()
+                && !simulation.hasChunkserverFailed()
+                && !master.chunks.isRegistering()
+                && simulation.settings.reconnectionDelay() == Events.SECOND
+                && simulation.settings.registrationTime() < Events.SECOND;
+        require(
+                !undisturbed || !mount.isBlocked(),
+                Invariant.MOUNTS_STAY_RESPONSIVE,
+                0,
+                () -> "all threads of " + mount + " wait: " + simulation.leader().map(Leader::waitingFor));
     }
 
     boolean isAppended(int inode) {
@@ -258,6 +301,11 @@ final class Ledger {
 
     /** Records that fsync would now return. */
     void confirm(Change change) {
+        require(
+                !change.fenced,
+                Invariant.APPENDS_SURVIVE,
+                change.file.inode,
+                () -> change.file.mount + " gets no error for " + change + ", whose offset another append has");
         change.confirmedAt = events.now();
         excuseHandovers(change.file.inode, change.lockedAt);
         int inode = change.file.inode;
@@ -286,6 +334,7 @@ final class Ledger {
      */
     void masterStarted(Metadata metadata) {
         releasedAt.putAll(releasedSinceTakeoverAt);
+        overtakenFiles.forEach(this::endFences);
         metadata.files.forEach((inode, file) -> file.chunks.values().forEach(id -> {
             int version = metadata.chunk(id).version;
             if (!copies(id, version).isEmpty() && !copies(id, version + 1).isEmpty()) {
@@ -330,6 +379,9 @@ final class Ledger {
         boolean handover = mount.handedOverAt >= connection.master.startedAt;
         long lateness = events.now() - connection.master.startedAt;
         for (OpenFile file : mount.files.values()) {
+            if (!connection.isProxied() && mount.handedOverAt < connection.master.startedAt) {
+                endFences(file);
+            }
             long truncation = truncatedAt.getOrDefault(file.inode, Long.MIN_VALUE);
             boolean missedTruncation = !handover
                     && truncation > mount.lostMasterAt - INVALIDATION_TIME
@@ -449,7 +501,7 @@ final class Ledger {
     void failed(OpenFile file, String operation) {
         simulation.count("errors");
         require(
-                errorsExpected,
+                errorsExpected || overtakenFiles.contains(file),
                 Invariant.NO_ERROR,
                 snapshotSources.getOrDefault(file.inode, file.inode),
                 () -> file.mount + " reports an error for " + operation + " of inode " + file.inode);

@@ -78,6 +78,14 @@ final class Mount {
         return calls.values().stream().anyMatch(call -> call.request.type() == Wire.REPAIR && call.inode == inode);
     }
 
+    /** Returns whether each of the ten threads of libfuse waits for a reservation or a truncation. */
+    boolean isBlocked() {
+        return calls.values().stream()
+                        .filter(call -> call.request.type() == Wire.TRUNCATE)
+                        .count()
+                >= 10;
+    }
+
     boolean isDead() {
         return dead;
     }

@@ -21,13 +21,17 @@ final class RecoveryVariantsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # An append waits at all.
-            RequestScheduler, admits, hasFinalLength, true, APPENDS_SURVIVE, 0
+            RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 0
             # An append waits for buffered writes.
             RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 0
             # An append waits for an inherited lock.
             RequestScheduler, hasFinalLength, InheritedLocks.affects, false, APPENDS_SURVIVE, 693
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 947
+            # Appends leave threads for other operations.
+            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 0
+            # A write fails after an append has overtaken it.
+            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 0
             # A write waits for the chunkservers.
             RequestScheduler, admits, writable, true, TWO_COPIES, 9
             # REPAIR waits for registration.

@@ -50,6 +50,7 @@ final class Simulation {
     private final Set<Invariant> checked;
     private final List<Application> applications = new ArrayList<>();
     private final Map<Integer, Runnable> racingBackups = new TreeMap<>();
+    private Runnable atTakeover = () -> {};
     private Master master;
     private Optional<Leader> leader = Optional.empty();
     private Optional<Crash> imminentCrash = Optional.empty();
@@ -107,6 +108,9 @@ final class Simulation {
         if (events.percent(25)) {
             inbox = Optional.of(new Inbox(this, mounts.getFirst(), mounts.getLast()));
         }
+        if (events.percent(8)) {
+            addMovingService(takeoverAt);
+        }
         if (events.percent(settings.chunkserverFaults())) {
             // Stalls the writes that are in progress at the takeover, or leaves outdated copies.
             long lead = events.between(0, events.oneOf(SECOND, takeoverAt - SECOND));
@@ -134,9 +138,7 @@ final class Simulation {
                 events.shuffled(mounts).subList(0, (int) events.between(events.percent(25) ? 1 : 2, mounts.size()));
         long earlyStart = events.percent(50) ? SECOND : takeoverAt - SECOND;
         for (Mount mount : users) {
-            var file = new OpenFile(this, mount, inode);
-            mount.files.put(inode, file);
-            master.log(0, "ACQUIRE(" + mount.session + "," + inode + ")", _ -> {});
+            OpenFile file = open(mount, inode);
             boolean first = mount.equals(users.getFirst());
             if (first && kind != Kind.APPENDER) {
                 mount.after(
@@ -161,6 +163,49 @@ final class Simulation {
         } else if (events.percent(10)) {
             add(Kind.OPERATOR, new OpenFile(this, admin, inode), takeoverAt + events.between(0, 2 * SECOND));
         }
+    }
+
+    /** A service appends to twelve logs, until its mount is lost with the master. It then starts on another mount. */
+    private void addMovingService(long takeoverAt) {
+        Mount from = mounts.getFirst();
+        Mount to = mounts.getLast();
+        boolean openBefore = events.percent(30);
+        for (int i = 0; i < 12; i++) {
+            int inode = newInode();
+            master.log(
+                    0,
+                    "CREATE(1,f" + inode + ",1,420,0,0,0,0):" + inode,
+                    state -> state.files.put(inode, new Metadata.File()));
+            add(Kind.APPENDER, open(from, inode), takeoverAt - events.between(0, 300 * MILLI));
+            if (openBefore) {
+                add(Kind.APPENDER, open(to, inode), takeoverAt + events.between(-300 * MILLI, SECOND));
+            } else {
+                Runnable others = atTakeover;
+                atTakeover = () -> {
+                    others.run();
+                    add(Kind.APPENDER, open(to, inode), events.between(0, SECOND));
+                };
+            }
+        }
+        Runnable start = atTakeover;
+        atTakeover = () -> {
+            if (events.percent(30)) {
+                ledger.expectErrors();
+                from.die();
+            } else {
+                from.cutOff(events.between(2 * SECOND, events.oneOf(8 * SECOND, 40 * SECOND)));
+            }
+            start.run();
+            Master first = master;
+            during(5 * SECOND, () -> ledger.checkResponsive(to, first, takeoverAt));
+        };
+    }
+
+    private OpenFile open(Mount mount, int inode) {
+        var file = new OpenFile(this, mount, inode);
+        mount.files.put(inode, file);
+        master.log(0, "ACQUIRE(" + mount.session + "," + inode + ")", _ -> {});
+        return file;
     }
 
     private Application add(Kind kind, OpenFile file, long startAt) {
@@ -348,6 +393,8 @@ final class Simulation {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        atTakeover.run();
+        atTakeover = () -> {};
         mounts.forEach(Mount::masterStarted);
         chunkservers.forEach(Chunkserver::reconnect);
     }

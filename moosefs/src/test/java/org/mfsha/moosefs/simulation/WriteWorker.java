@@ -50,6 +50,9 @@ final class WriteWorker {
     }
 
     private void lock() {
+        if (file.hasFailed()) {
+            return; // An error discards all buffered data of the file (write_job_end).
+        }
         var fields = new Wire().u32(file.inode).u32(index).u8(mount.root ? Wire.CANUSERESERVESPACE : 0);
         mount.call(Wire.WRITE_CHUNK, file.inode, fields, reply -> {
             int status = reply.map(Wire::status).orElse(Wire.ENOENT);
@@ -62,7 +65,7 @@ final class WriteWorker {
                 long delay = failures <= 2 ? MILLI : failures <= 6 ? 100 * MILLI : 500 * MILLI;
                 failures += failures <= 6 ? 1 : 0;
                 mount.sleep(delay, this::lock);
-            } else if (reply.isEmpty()) {
+            } else if (reply.isEmpty() || status == Wire.EIO) {
                 file.fail("a write");
             } else {
                 retry(true);

@@ -1,0 +1,100 @@
+package org.mfsha.lab.regression;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.system.Await;
+
+/** Tests that a mount which is gone neither blocks the other mounts nor causes false warnings. */
+@Tag("long")
+@Tag("moosefs")
+class LostClientLabTest extends RecoveryTests {
+    /** More than a mount has threads. */
+    private static final int LOGS = 12;
+
+    /** The proxy waits for the owner of a chunk lock for 81 s. */
+    private static final Duration LOCK_WAIT = Duration.ofSeconds(120);
+
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void appendsThatWaitForAnAbsentMountDoNotBlockOtherOperations() throws Exception {
+        awaitRecovery();
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        List<FileChannel> absent = new ArrayList<>();
+        for (int i = 0; i < LOGS; i++) {
+            absent.add(FileChannel.open(first.resolve("service" + i), CREATE, APPEND));
+            append(absent.getLast(), "0").force(true);
+        }
+        long writes = countEntries("|WRITE(");
+        dropOutput("client1", "tcp dport 9422");
+        for (FileChannel log : absent) {
+            append(log, "1");
+        }
+        Await.until("the chunk locks", Cluster.TIMEOUT, () -> countEntries("|WRITE(") >= writes + LOGS);
+        dropOutput("client1", "tcp dport 9421");
+        cluster.lab().powerOff(leader);
+        cluster.awaitLeaderAbove(epoch);
+
+        List<Future<Path>> appends = IntStream.range(0, LOGS)
+                .mapToObj(i -> inBackground(() -> Files.writeString(second.resolve("service" + i), "2", APPEND)))
+                .toList();
+        Duration slowest = Duration.ZERO;
+        while (appends.stream().noneMatch(Future::isDone)) {
+            long start = System.nanoTime();
+            Files.createTempDirectory(second, "unrelated");
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+            slowest = elapsed.compareTo(slowest) > 0 ? elapsed : slowest;
+        }
+        System.out.println("the slowest unrelated operation took " + slowest);
+        Files.createTempDirectory(second, "unrelated");
+
+        assertThat(appends).as("appends that still wait for the absent mount").anyMatch(append -> !append.isDone());
+        Await.until(
+                "the appends that do not wait",
+                Cluster.TIMEOUT,
+                () -> appends.stream().filter(Future::isDone).count() >= LOGS - 7);
+        List<Boolean> overtaken = appends.stream().map(Future::isDone).toList();
+        revertFault("client1");
+        for (int i = 0; i < LOGS; i++) {
+            FileChannel log = absent.get(i);
+            if (overtaken.get(i)) {
+                assertThatThrownBy(() -> log.force(true)).hasMessageContaining("Input/output error");
+                assertThatThrownBy(log::close).isInstanceOf(IOException.class);
+            } else {
+                log.close();
+            }
+        }
+        try (var uncached = cluster.lab().mountTemporarily("client2")) {
+            for (int i = 0; i < LOGS; i++) {
+                appends.get(i).get(LOCK_WAIT.toSeconds(), TimeUnit.SECONDS);
+                assertThat(uncached.path().resolve("service" + i)).hasContent(overtaken.get(i) ? "02" : "012");
+            }
+        }
+        Await.until("the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
+        cluster.awaitProblem("w1", "appends-at-risk");
+    }
+
+    private static <T> Future<T> inBackground(Callable<T> call) {
+        var task = new FutureTask<>(call);
+        Thread.ofPlatform().daemon().start(task);
+        return task;
+    }
+}

@@ -1,0 +1,155 @@
+package org.mfsha.moosefs.recovery;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.wire.MooseConstants;
+
+/**
+ * Fails the older writes of a mount that reconnects after another mount has appended to the file. Both may have the
+ * same offsets, so these writes would silently overwrite the newer appends. Not thread-safe.
+ *
+ * <p>A mount reports an error for a chunk request at the file's next write, fsync or close, and discards all buffered
+ * data of the file (writedata.c, write_job_end). The data that it sends under an old lock does no harm: the appender
+ * either takes that lock over, which fences its owner, or waits for it ({@link InheritedLocks}).
+ */
+final class OvertakenWrites {
+    /** Bounds memory use. Further files wait for the timeouts, and are not protected afterwards. */
+    private static final int MAX_FILES = 16_384;
+
+    private static final long RETRY_WINDOW = MooseConstants.MAX_RETRY_SLEEP.toNanos() + BufferedWrites.FOLLOW_UP_WINDOW;
+
+    /**
+     * The first append to a file while one of its sessions was absent.
+     *
+     * @param sessionsPresent the size of {@link #arrivals} at that time
+     * @param early whether the append did not wait for the owners of the file's locks either
+     */
+    private record Overtaking(int sessionsPresent, boolean early) {}
+
+    private record Writer(long session, long inode) {}
+
+    private final InheritedState inherited;
+    private final Sessions sessions;
+    private final ChunkLocks locks;
+    private final Map<Long, Overtaking> files = new HashMap<>();
+
+    /** By session of the previous master, how many others had reconnected before it. */
+    private final Map<Long, Integer> arrivals = new HashMap<>();
+
+    /** Until when a mount that has ignored an error may request its chunk again. */
+    private final Map<Writer, Long> retries = new HashMap<>();
+
+    private long ownersGoneAt;
+
+    OvertakenWrites(InheritedState inherited, Sessions sessions, ChunkLocks locks, long now) {
+        this.inherited = inherited;
+        this.sessions = sessions;
+        this.locks = locks;
+        this.ownersGoneAt = now;
+    }
+
+    /** Records that the session has reconnected. */
+    void arrived(long session) {
+        if (inherited.sessions().contains(session)) {
+            arrivals.putIfAbsent(session, arrivals.size());
+        }
+    }
+
+    /** Records that the master has the reservations of these sessions, so that no append can overtake them. */
+    void reservationsCarriedOver(Set<Long> ofSessions) {
+        ofSessions.forEach(this::arrived);
+    }
+
+    /** Returns whether the session's reservations are unknown, and it has never connected to this master. */
+    boolean isAbsent(long session) {
+        return !arrivals.containsKey(session);
+    }
+
+    /** Returns whether an append to the file can be recorded. */
+    boolean hasRoomFor(long inode) {
+        return files.size() < MAX_FILES || files.containsKey(inode);
+    }
+
+    /** Records that a reservation is being forwarded. */
+    void appended(long inode) {
+        if (!files.containsKey(inode)
+                && hasRoomFor(inode)
+                && inherited.openers(inode).stream().anyMatch(this::isAbsent)) {
+            files.put(inode, new Overtaking(arrivals.size(), false));
+        }
+    }
+
+    /**
+     * Records that the file's appends no longer wait for earlier writes, which therefore must all fail.
+     *
+     * @param writesAbortedAt when the owners of the file's inherited locks have certainly stopped writing
+     */
+    void appendedEarly(long inode, long writesAbortedAt) {
+        Overtaking first = files.get(inode);
+        files.put(inode, new Overtaking(first == null ? arrivals.size() : first.sessionsPresent, true));
+        ownersGoneAt = writesAbortedAt - ownersGoneAt > 0 ? writesAbortedAt : ownersGoneAt;
+    }
+
+    /** Returns whether {@link #appendedEarly} was called for the file. */
+    boolean wasAppendedEarly(long inode) {
+        Overtaking overtaking = files.get(inode);
+        return overtaking != null && overtaking.early;
+    }
+
+    /** Returns whether the session's write requests for the file fail now. Its new appends must wait meanwhile. */
+    boolean isFenced(long session, long inode, long now) {
+        return retries.containsKey(new Writer(session, inode))
+                || (isLate(session, inode) && sessions.isCatchingUp(session, now));
+    }
+
+    private boolean isLate(long session, long inode) {
+        Overtaking overtaking = files.get(inode);
+        return overtaking != null
+                && inherited.isOpen(session, inode)
+                && arrivals.getOrDefault(session, Integer.MAX_VALUE) >= overtaking.sessionsPresent;
+    }
+
+    /** Handles a new request, and returns whether it must fail with EIO. */
+    boolean refuses(Request request, long now) {
+        if (request.type != Messages.WRITE_CHUNK && request.type != Messages.WRITE_CHUNK_END) {
+            return false;
+        }
+        var writer = new Writer(request.session(), Messages.inode(request.packet));
+        boolean refused = usesOldLock(request)
+                ? isLate(writer.session, writer.inode)
+                        || (wasAppendedEarly(writer.inode) && inherited.isOpen(writer.session, writer.inode))
+                : request.type == Messages.WRITE_CHUNK && isFenced(writer.session, writer.inode, now);
+        if (refused && request.type == Messages.WRITE_CHUNK) {
+            retries.remove(writer);
+        } else if (refused && Messages.mayIgnoreReply(request.packet) && retries.size() < MAX_FILES) {
+            retries.put(writer, now + RETRY_WINDOW);
+        }
+        return refused;
+    }
+
+    private boolean usesOldLock(Request request) {
+        return request.type == Messages.WRITE_CHUNK_END
+                ? !locks.isHeld(request.session(), Messages.endedChunk(request.packet))
+                : request.continuesWrite() && !locks.isHeld(request.session(), request.slot.orElseThrow());
+    }
+
+    void suspended(Suspension suspension) {
+        retries.replaceAll((_, until) -> suspension.extend(until, RETRY_WINDOW));
+    }
+
+    void expire(long now) {
+        retries.values().removeIf(until -> now - until >= 0);
+    }
+
+    /** Returns whether a write may yet have to be failed, although its lock is no longer awaited. */
+    boolean awaitsWrites(long now) {
+        return now - ownersGoneAt < 0 || !retries.isEmpty();
+    }
+
+    Stream<String> describe(long now) {
+        return awaitsWrites(now) ? Stream.of("the writes of an absent mount to time out") : Stream.empty();
+    }
+}
