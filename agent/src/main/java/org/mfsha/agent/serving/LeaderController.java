@@ -248,6 +248,7 @@ public final class LeaderController {
                     result.inherited(),
                     chunks,
                     cluster.history().hasRecentUnverifiedChunks(),
+                    result.mounts(),
                     carriedOver,
                     complete,
                     adoption.map(Adoption.Result::drained)

@@ -18,6 +18,7 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogFollower;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.PreviousMounts;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 
 /**
@@ -53,8 +54,10 @@ public final class Takeover {
      * @param leaderLog the first segment of the leader log, still empty
      * @param inherited the activity of the previous master's clients
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
+     * @param mounts the sessions of the previous master
      */
-    public record TakeoverResult(ChangelogFile leaderLog, InheritedState inherited, boolean idsAreSafe) {}
+    public record TakeoverResult(
+            ChangelogFile leaderLog, InheritedState inherited, boolean idsAreSafe, PreviousMounts mounts) {}
 
     /** The leader's lease, which continues to be renewed during the takeover. */
     public interface Lease {
@@ -144,7 +147,7 @@ public final class Takeover {
         unblockClients();
         virtualIp.announce();
         phases.endPhase("announce");
-        return new TakeoverResult(leaderLog, plan.inherited(), plan.idsAreSafe());
+        return new TakeoverResult(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
     }
 
     /**

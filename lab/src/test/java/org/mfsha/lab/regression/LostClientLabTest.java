@@ -12,18 +12,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 
 /** Tests that a mount which is gone neither blocks the other mounts nor causes false warnings. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("long")
 @Tag("moosefs")
 class LostClientLabTest extends RecoveryTests {
@@ -33,7 +39,43 @@ class LostClientLabTest extends RecoveryTests {
     /** The proxy waits for the owner of a chunk lock for 81 s. */
     private static final Duration LOCK_WAIT = Duration.ofSeconds(120);
 
+    /** Runs first, because it expects that no session is reported. */
     @Test
+    @Order(1)
+    void readerThatHasLeftIsNotReported() throws Exception {
+        awaitRecovery();
+        try (FileChannel log = FileChannel.open(first.resolve("read.log"), CREATE, APPEND)) {
+            append(log, "0").force(true);
+            long disconnections = countEntries("|SESDISCONNECTED(");
+            assertThat(mount("client2").resolve("read.log")).hasContent("0");
+            cluster.lab().kill("client2", new ProcessSelector.Named("mfsmount"));
+            Await.until("the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
+            // The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s.
+            Thread.sleep(Duration.ofSeconds(18));
+            second = cluster.lab().mount("client2");
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+
+            cluster.lab().powerOff(leader);
+            appendAndAssertNoWarning(log, "a host loss");
+            resetSharedCluster();
+            cluster.lab().switchover(Optional.empty());
+            appendAndAssertNoWarning(log, "a switchover");
+        }
+        assertThat(second.resolve("read.log")).hasContent("011");
+    }
+
+    private void appendAndAssertNoWarning(FileChannel log, String event) throws Exception {
+        cluster.awaitLeaderAbove(epoch);
+        long start = System.nanoTime();
+        append(log, "1");
+        System.out.println("an append after " + event + " took " + Duration.ofNanos(System.nanoTime() - start));
+        log.force(true);
+        awaitRecovery();
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("appends-at-risk", "did not reconnect");
+    }
+
+    @Test
+    @Order(2)
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void appendsThatWaitForAnAbsentMountDoNotBlockOtherOperations() throws Exception {
         awaitRecovery();
@@ -89,7 +131,11 @@ class LostClientLabTest extends RecoveryTests {
             }
         }
         Await.until("the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
-        cluster.awaitProblem("w1", "appends-at-risk");
+        String name = "service" + overtaken.indexOf(true);
+        String host = cluster.lab().host("client1").address();
+        cluster.awaitProblem("w1", "appends-at-risk", host);
+        assertThat(cluster.log(standby).lines()).anyMatch(line -> line.contains(name) && line.contains(host));
+        assertThat(cluster.mfsha("w1", "status").output()).doesNotContain("service");
     }
 
     private static <T> Future<T> inBackground(Callable<T> call) {

@@ -5,20 +5,29 @@ import java.util.List;
 /**
  * The cases in which the proxy stopped waiting for appends that the previous master may have reserved. Immutable.
  *
- * @param inodes the files to which an append was admitted because a timeout expired; at most {@link #MAX_INODES}
+ * @param files the files to which an append was admitted because a timeout expired, or in which an overtaken write has
+ *     failed; at most {@link #MAX_INODES}
  * @param absentSessions the sessions with unknown reservations that did not reconnect in time. The proxy does not see
  *     later appends to their files
  */
-public record AppendRisks(List<Long> inodes, List<Long> absentSessions) {
+public record AppendRisks(List<File> files, List<Long> absentSessions) {
     /** The state while no timeout has expired. */
     public static final AppendRisks NONE = new AppendRisks(List.of(), List.of());
 
     /** Limits the memory and the log messages. */
     public static final int MAX_INODES = 1_000;
 
+    /** A file, and the session that is most likely to have had unfinished appends to it. */
+    public record File(long inode, long session) {}
+
     /** Copies the lists. */
     public AppendRisks {
-        inodes = List.copyOf(inodes);
+        files = List.copyOf(files);
         absentSessions = List.copyOf(absentSessions);
+    }
+
+    /** Returns the inodes of the {@link #files}. */
+    public List<Long> inodes() {
+        return files.stream().map(File::inode).toList();
     }
 }

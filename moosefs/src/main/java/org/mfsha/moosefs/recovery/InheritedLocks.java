@@ -251,7 +251,9 @@ final class InheritedLocks {
         for (Lock lock : List.copyOf(byChunk.values())) {
             lock.possibleOwners.removeIf(sessions::hasUnmounted);
             if (!lock.possibleOwners.isEmpty() && (now - lock.writeAbortedAt >= 0 || hasOwnerTimedOut(lock, now))) {
-                timedOut.add(lock);
+                if (hasLikelyOwner(lock, sessions)) {
+                    timedOut.add(lock);
+                }
                 lock.possibleOwners = SessionSet.empty();
             }
             boolean needsUnlock = lock.state != State.RELEASED && lock.write.isLocated();
@@ -291,28 +293,48 @@ final class InheritedLocks {
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
-        return awaitedLocks(inode).findAny().isPresent();
+        return byChunk.values().stream()
+                .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
     }
 
-    private Stream<Lock> awaitedLocks(long inode) {
-        return byChunk.values().stream().filter(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
+    /** Like {@link #affects}, but ignores the sessions that had left before a lock was granted. */
+    boolean delaysAppends(long inode, Sessions sessions) {
+        return awaitedLocks(inode, sessions).findAny().isPresent();
+    }
+
+    private Stream<Lock> awaitedLocks(long inode, Sessions sessions) {
+        return byChunk.values().stream().filter(lock -> lock.write.mayAffect(inode) && hasLikelyOwner(lock, sessions));
+    }
+
+    /**
+     * A session that had left before the grant does not own the lock. It stays a possible owner nevertheless, because
+     * MooseFS 3 does not log its reconnection.
+     */
+    private static Stream<Long> likelyOwners(Lock lock, Sessions sessions) {
+        long grantedAt = lock.expiresAt - ChunkLocks.LOCK_TIMEOUT;
+        return lock.possibleOwners.stream()
+                .filter(session -> !lock.write.isLocated() || !sessions.hasDepartedBefore(session, grantedAt));
+    }
+
+    private static boolean hasLikelyOwner(Lock lock, Sessions sessions) {
+        return likelyOwners(lock, sessions).findAny().isPresent();
     }
 
     /**
      * Returns whether each awaited lock of the file probably belongs to an absent session. A connected owner ends its
      * write within seconds, unless it is stalled on an absent chunkserver.
      */
-    boolean awaitsOnly(Predicate<Long> isAbsent, long inode, long now) {
-        return awaitedLocks(inode)
+    boolean awaitsOnly(Predicate<Long> isAbsent, long inode, Sessions sessions, long now) {
+        return awaitedLocks(inode, sessions)
                 .allMatch(lock -> mayBeStalled(now)
                         ? lock.possibleOwners.stream().allMatch(isAbsent)
-                        : lock.possibleOwners.stream().anyMatch(isAbsent));
+                        : likelyOwners(lock, sessions).anyMatch(isAbsent));
     }
 
     /** Returns when the awaited writes to the file have certainly been aborted; {@code now} if there are none. */
-    long writesAbortedAt(long inode, long now) {
+    long writesAbortedAt(long inode, Sessions sessions, long now) {
         return now
-                + awaitedLocks(inode)
+                + awaitedLocks(inode, sessions)
                         .mapToLong(lock -> lock.writeAbortedAt - now)
                         .max()
                         .orElse(0);

@@ -82,6 +82,15 @@ public final class RecoveryPolicy {
         chunks.forEach(rolledBack::add);
     }
 
+    /**
+     * Records the sessions that left while the previous master was serving, each with the time since. No append or
+     * truncation waits for them, and they are not reported. The recovery still gives them time to reconnect, so that it
+     * can fail their resent requests and overtaken writes.
+     */
+    public void sessionsDeparted(Map<Long, Duration> disconnectedFor, long now) {
+        disconnectedFor.forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
+    }
+
     /** Records that the previous master sent the replies to all changes in the changelog before it stopped. */
     public void repliesDelivered() {
         resent.repliesDelivered();
@@ -142,6 +151,7 @@ public final class RecoveryPolicy {
             }
             Request request = interpret(client, packet, now);
             if (scheduler.overtaken.refuses(request, now)) {
+                scheduler.recordRisk(Messages.inode(packet), client.session());
                 client.endpoint.toClient(Messages.error(request.type, request.id, Messages.EIO));
                 return;
             }

@@ -1,8 +1,10 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +54,7 @@ final class RequestScheduler {
     private final Set<Request> delayed = new LinkedHashSet<>();
     private final Set<Slot> contended = new HashSet<>();
     private final Map<Long, Long> reconnectingUntil = new HashMap<>();
-    private final Set<Long> releasedByTimeout = new LinkedHashSet<>();
+    private final Map<Long, AppendRisks.File> filesAtRisk = new LinkedHashMap<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
     private OptionalLong pacingTurn = OptionalLong.empty();
@@ -207,7 +209,8 @@ final class RequestScheduler {
 
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
-                || inherited.openers(Messages.inode(request.packet)).stream().allMatch(sessions::isConnected);
+                || inherited.openers(Messages.inode(request.packet)).stream()
+                        .allMatch(session -> sessions.isConnected(session) || sessions.hasDeparted(session));
     }
 
     void reservationsCarriedOver(Set<Long> ofSessions) {
@@ -220,14 +223,25 @@ final class RequestScheduler {
         return !carriedOver.isEmpty() && carriedOver.containsAll(inherited.openers(inode));
     }
 
-    private void recordIfTimedOut(long inode, long now) {
-        if (releasedByTimeout.size() < AppendRisks.MAX_INODES
+    private void recordIfTimedOut(long inode, long appender, long now) {
+        if (!filesAtRisk.containsKey(inode)
                 && !hasAllReservations(inode)
                 && (overtaken.wasAppendedEarly(inode)
                         || inheritedLocks.hasTimedOut(inode, now)
                         || bufferedWrites.hasTimedOut(inode)
                         || inherited.openers(inode).stream().anyMatch(session -> isAbsent(session, now)))) {
-            releasedByTimeout.add(inode);
+            // Prefers an absent mount, then another connected one.
+            Comparator<Long> likelihood = Comparator.<Long, Boolean>comparing(sessions::hasDeparted)
+                    .thenComparing(sessions::isConnected)
+                    .thenComparing(session -> session == appender);
+            recordRisk(inode, inherited.openers(inode).stream().min(likelihood).orElse(appender));
+        }
+    }
+
+    /** Adds a file to {@link #appendRisks}, with the session whose appends may be missing. */
+    void recordRisk(long inode, long session) {
+        if (filesAtRisk.size() < AppendRisks.MAX_INODES) {
+            filesAtRisk.put(inode, new AppendRisks.File(inode, session));
         }
     }
 
@@ -237,7 +251,7 @@ final class RequestScheduler {
 
     AppendRisks appendRisks(long now) {
         return new AppendRisks(
-                List.copyOf(releasedByTimeout),
+                List.copyOf(filesAtRisk.values()),
                 inherited.sessions().stream()
                         .filter(session -> isAbsent(session, now))
                         .sorted()
@@ -266,7 +280,7 @@ final class RequestScheduler {
                 && overtaken.hasRoomFor(inode)
                 && !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
-                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, now)
+                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions, now)
                 && inherited.openers(inode).stream()
                         .allMatch(session -> overtaken.isAbsent(session) || !sessions.isPending(session, now))
                 && request.client.delayedAppends() > MAX_WAITING_APPENDS;
@@ -277,8 +291,10 @@ final class RequestScheduler {
         long inode = Messages.inode(request.packet);
         return !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
-                && !inheritedLocks.affects(inode)
-                && inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now));
+                && !inheritedLocks.delaysAppends(inode, sessions)
+                && inherited.openers(inode).stream()
+                        .filter(session -> !sessions.hasDeparted(session) || !overtaken.hasRoomFor(inode))
+                        .noneMatch(session -> sessions.isPending(session, now));
     }
 
     private void delay(Request request) {
@@ -328,9 +344,9 @@ final class RequestScheduler {
             if (isSettled(request, now)) {
                 overtaken.appended(inode);
             } else {
-                overtaken.appendedEarly(inode, inheritedLocks.writesAbortedAt(inode, now));
+                overtaken.appendedEarly(inode, inheritedLocks.writesAbortedAt(inode, sessions, now));
             }
-            recordIfTimedOut(inode, now);
+            recordIfTimedOut(inode, request.session(), now);
         }
         request.send(packet);
     }

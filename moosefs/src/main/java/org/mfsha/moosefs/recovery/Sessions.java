@@ -1,7 +1,9 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.mfsha.moosefs.wire.MooseConstants;
 
@@ -59,6 +61,9 @@ final class Sessions {
     /** The state of every session that has not been seen yet. */
     private final Session absent = new Session();
 
+    /** When each session left that had left before the outage, and has not reconnected. */
+    private final Map<Long, Long> departedAt = new HashMap<>();
+
     private long stragglersGoneAt;
     private Optional<Suspension> lastSuspension = Optional.empty();
 
@@ -82,6 +87,21 @@ final class Sessions {
         return now - stragglersGoneAt >= 0;
     }
 
+    /** Records that the session left at the given time, while the previous master was serving. */
+    void departed(long id, long at) {
+        departedAt.put(id, at);
+    }
+
+    /** Returns whether the session left while the previous master was serving, and has not reconnected. */
+    boolean hasDeparted(long id) {
+        return departedAt.containsKey(id);
+    }
+
+    /** Returns whether the session {@link #hasDeparted}, and did so before the given time. */
+    boolean hasDepartedBefore(long id, long time) {
+        return departedAt.getOrDefault(id, time) - time < 0;
+    }
+
     /** Records that the client has unmounted. */
     void closed(long id, long now) {
         disconnected(id, false, now);
@@ -94,12 +114,15 @@ final class Sessions {
         if (before.abandoned) {
             return;
         }
-        long disconnected = now - failingSince(before, now);
+        // The previous master may have noticed a departure only after the client had been silent for a while.
+        Long leftAt = departedAt.remove(id);
+        long since = leftAt == null ? failingSince(before, now) : leftAt - MooseConstants.SILENCE_TIMEOUT.toNanos();
+        long disconnected = now - since;
         // n attempts take about n^2 / 2 steps, and the next sleep is n steps.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
         var session = new Session();
         session.connected = true;
-        session.disconnectedAt = failingSince(before, now);
+        session.disconnectedAt = since;
         session.disconnections = before.disconnections;
         session.firstDisconnectedAt = before.firstDisconnectedAt;
         session.resendsUntil = now + (disconnected < RECONNECT_INTERVAL ? RESEND_WINDOW : sleep + RESEND_WINDOW / 2);
@@ -195,7 +218,7 @@ final class Sessions {
 
     /** Returns whether the session is presumed dead only because it has not reconnected in time. */
     boolean hasTimedOut(long id, long now) {
-        return isGone(id, now) && !hasUnmounted(id);
+        return isGone(id, now) && !hasUnmounted(id) && !hasDeparted(id);
     }
 
     boolean hasUnmounted(long id) {

@@ -4,7 +4,9 @@ import static org.mfsha.moosefs.files.ChangelogOperation.SESSION;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -103,6 +105,13 @@ final class MountTracker implements Tracker {
             lines.add("(this list is incomplete)");
         }
         return lines;
+    }
+
+    /** Returns the address of each listed session. */
+    Map<Long, String> hosts() {
+        Map<Long, String> hosts = new HashMap<>();
+        mounts.forEach((session, line) -> hosts.put(session, line.substring(0, line.indexOf(' '))));
+        return hosts;
     }
 
     /** Returns the entries that reserve session ids, or an empty list if the next id is unknown. */

@@ -1,6 +1,8 @@
 package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -163,6 +165,16 @@ final class SessionTracker implements Tracker {
         return session != null && session.disconnectedAt != CONNECTED && confirmed
                 ? OptionalLong.of(session.disconnectedAt)
                 : OptionalLong.empty();
+    }
+
+    /** See {@link PreviousMounts#disconnectedFor}. Both times are in seconds since 1970. */
+    Map<Long, Duration> disconnectedFor(long lastEntrySeconds, long nowSeconds) {
+        Map<Long, Duration> times = new HashMap<>();
+        for (long id : sessions.keySet()) {
+            disconnectedSince(id, lastEntrySeconds)
+                    .ifPresent(since -> times.put(id, Duration.ofSeconds(nowSeconds - since)));
+        }
+        return times.size() < sessions.size() ? times : Map.of();
     }
 
     /** Returns whether the session is known to have mounted this directory. */

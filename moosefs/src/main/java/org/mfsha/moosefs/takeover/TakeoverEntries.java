@@ -101,8 +101,10 @@ public final class TakeoverEntries implements AutoCloseable {
      * @param inherited the clients' activity; valid as long as no entries other than those of this plan are accepted
      * @param idsAreSafe false if the new master may reuse inode numbers or chunk ids that the previous master
      *     assigned
+     * @param mounts the clients' hosts and disconnections
      */
-    public record Plan(List<ChangelogEntry> entries, InheritedState inherited, boolean idsAreSafe) {
+    public record Plan(
+            List<ChangelogEntry> entries, InheritedState inherited, boolean idsAreSafe, PreviousMounts mounts) {
         /** Copies the list. */
         public Plan {
             entries = List.copyOf(entries);
@@ -301,7 +303,8 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
-        return new Plan(entries, inherited(writes, seconds), safe);
+        var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds));
+        return new Plan(entries, inherited(writes, seconds), safe, previous);
     }
 
     private Set<Long> rolledBackChunks() {

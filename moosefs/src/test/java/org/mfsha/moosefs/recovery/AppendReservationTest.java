@@ -294,7 +294,8 @@ final class AppendReservationTest {
         appender.assertMasterReceived(reserve(2, 6));
         appender.assertForwarded(reserve(3, 5));
 
-        assertThat(scenario.policy.appendRisks(scenario.now)).isEqualTo(new AppendRisks(List.of(6L), List.of(3L)));
+        assertThat(scenario.policy.appendRisks(scenario.now))
+                .isEqualTo(new AppendRisks(List.of(new AppendRisks.File(6, 3)), List.of(3L)));
     }
 
     @Test

@@ -24,6 +24,8 @@ enum Invariant {
     NO_REPEATED_REMOVAL,
     /** Appends that wait for an absent mount do not occupy all threads of another mount for over 5 s. */
     MOUNTS_STAY_RESPONSIVE,
+    /** A mount that has left long before the takeover is not reported as absent. */
+    NO_FALSE_WARNING,
     /** A takeover alone makes no operation fail. */
     NO_ERROR,
     /** After the last fault, all operations finish and all mounts connect directly. */

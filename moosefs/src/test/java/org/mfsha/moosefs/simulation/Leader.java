@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -15,6 +16,7 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.PreviousMounts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
@@ -39,6 +41,7 @@ final class Leader {
     private final RecoveryPolicy policy;
     private final Registration registration;
     private final Set<Long> notCarriedOver;
+    private final Map<Long, Duration> departed;
     private final Set<Long> awaitedClients;
     private final Set<Chunkserver> awaitedChunkservers;
     private Registration.Progress progress = Registration.Progress.NONE;
@@ -51,6 +54,7 @@ final class Leader {
             Simulation simulation,
             Master master,
             InheritedState inherited,
+            PreviousMounts mounts,
             boolean complete,
             Set<Long> carriedOver,
             Predecessor predecessor) {
@@ -59,10 +63,13 @@ final class Leader {
         this.master = master;
         this.predecessor = predecessor;
         long now = events.now();
-        policy = new RecoveryPolicy(inherited, complete, Duration.ofNanos(now - predecessor.outageStart), now);
+        var outage = Duration.ofNanos(now - predecessor.outageStart);
+        policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
+        departed = mounts.departed(outage, carriedOver);
+        policy.sessionsDeparted(departed, now);
         notCarriedOver = inherited.sessions().stream()
-                .filter(session -> !carriedOver.contains(session))
+                .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
                 .collect(Collectors.toSet());
         awaitedClients = new HashSet<>(predecessor.clients);
         awaitedChunkservers = predecessor.chunkservers.stream()
@@ -152,6 +159,10 @@ final class Leader {
         events.after(
                 handingOver || idle < 20 * MILLI ? 5 * MILLI : idle < Events.SECOND ? 40 * MILLI : 100 * MILLI,
                 this::tick);
+    }
+
+    boolean hasDeparted(Mount mount) {
+        return departed.containsKey(mount.session);
     }
 
     boolean hasFinished() {

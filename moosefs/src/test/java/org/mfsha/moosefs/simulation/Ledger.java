@@ -93,6 +93,7 @@ final class Ledger {
     private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
     private final Map<Integer, Long> truncatedAt = new HashMap<>();
     private final Set<OpenFile> overtakenFiles = new HashSet<>();
+    private final List<Mount> longGone = new ArrayList<>();
     private boolean errorsExpected;
     private long lastValue;
 
@@ -129,6 +130,23 @@ final class Ledger {
     void reported(AppendRisks risks) {
         reportedInodes.addAll(risks.inodes());
         reportedSessions.addAll(risks.absentSessions());
+        for (Mount mount : longGone) {
+            require(
+                    !mount.isDead()
+                            || mount.registeredAt > Events.SECOND
+                            || !risks.absentSessions().contains(mount.session)
+                            || !simulation.hasConnectedMountsAtEachTakeover(),
+                    Invariant.NO_FALSE_WARNING,
+                    0,
+                    () -> mount + " is reported, although it had left");
+        }
+    }
+
+    /** Records that a mount loses its connection this long before the first takeover. */
+    void left(Mount mount, long lead) {
+        if (lead > 2 * Events.SECOND) {
+            longGone.add(mount);
+        }
     }
 
     /**
@@ -251,6 +269,9 @@ final class Ledger {
         int inode = append.file.inode;
         if (victim.isDead() || append.file.hasFailed()) {
             return Optional.of("its mount died or got an error");
+        }
+        if (isAbsent(victim) && simulation.leader().filter(leader -> leader.hasDeparted(victim)).isPresent()) {
+            return Optional.of("its mount had left before the takeover");
         }
         simulation.leader().ifPresent(leader -> reported(leader.risks()));
         // A report does not excuse giving up on a write that is stalled on an absent chunkserver.

@@ -25,13 +25,15 @@ final class RecoveryVariantsTest {
             # An append waits for buffered writes.
             RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 0
             # An append waits for an inherited lock.
-            RequestScheduler, hasFinalLength, InheritedLocks.affects, false, APPENDS_SURVIVE, 693
+            RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 693
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 947
             # Appends leave threads for other operations.
             RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 0
             # A write fails after an append has overtaken it.
             RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 0
+            # A mount that has left is not reported.
+            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 0
             # A write waits for the chunkservers.
             RequestScheduler, admits, writable, true, TWO_COPIES, 9
             # REPAIR waits for registration.

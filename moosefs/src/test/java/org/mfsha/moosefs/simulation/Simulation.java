@@ -50,6 +50,8 @@ final class Simulation {
     private final Set<Invariant> checked;
     private final List<Application> applications = new ArrayList<>();
     private final Map<Integer, Runnable> racingBackups = new TreeMap<>();
+    private Set<Long> listedSessions = Set.of();
+    private boolean alwaysConnected = true;
     private Runnable atTakeover = () -> {};
     private Master master;
     private Optional<Leader> leader = Optional.empty();
@@ -100,6 +102,7 @@ final class Simulation {
         for (int session = 1; session <= settings.mounts(); session++) {
             mounts.add(new Mount(this, session));
             mounts.getLast().connect();
+            master.log(0, "SESCONNECTED(" + session + ")", _ -> {});
         }
         long takeoverAt = 2 * SECOND + events.between(0, settings.chunkserverFaults() > 50 ? 14 * SECOND : SECOND);
         for (int files = (int) events.between(1, 3); files > 0; files--) {
@@ -110,6 +113,8 @@ final class Simulation {
         }
         if (events.percent(8)) {
             addMovingService(takeoverAt);
+        } else if (events.percent(15)) {
+            events.after(events.between(SECOND, takeoverAt - 100 * MILLI), () -> leave(takeoverAt));
         }
         if (events.percent(settings.chunkserverFaults())) {
             // Stalls the writes that are in progress at the takeover, or leaves outdated copies.
@@ -122,6 +127,7 @@ final class Simulation {
 
         boolean ended = events.runUntil(this::hasEnded, TIME_LIMIT);
         ledger.require(ended, Invariant.RECOVERY_ENDS, 0, this::describeUnfinished);
+        leader.ifPresent(last -> ledger.reported(last.risks()));
         ledger.verifyDisks(master.metadata);
         count("runs");
     }
@@ -199,6 +205,26 @@ final class Simulation {
             Master first = master;
             during(5 * SECOND, () -> ledger.checkResponsive(to, first, takeoverAt));
         };
+    }
+
+    /** A mount loses its connection before the takeover. It is dead, or returns a little after the takeover. */
+    private void leave(long takeoverAt) {
+        Mount mount = mounts.get(events.below(mounts.size()));
+        ledger.left(mount, takeoverAt - events.now());
+        if (events.percent(50)) {
+            ledger.expectErrors();
+            mount.die();
+        } else {
+            mount.cutOff(takeoverAt - events.now() + events.between(SECOND, 5 * SECOND));
+        }
+        for (Connection connection : List.copyOf(master.clients)) {
+            if (connection.mount.equals(mount)) {
+                master.disconnect(connection);
+                mount.lostMasterAt = events.now();
+                mount.disconnected(connection);
+            }
+        }
+        master.log(0, "SESDISCONNECTED(" + mount.session + ")", _ -> {});
     }
 
     private OpenFile open(Mount mount, int inode) {
@@ -316,6 +342,8 @@ final class Simulation {
         }
         Set<Long> connected =
                 old.clients.stream().map(client -> client.mount.session).collect(Collectors.toSet());
+        listedSessions = connected;
+        alwaysConnected &= !connected.isEmpty();
         Set<Chunkserver> servers =
                 chunkservers.stream().filter(old.chunks::isConnected).collect(Collectors.toSet());
         var current = new Leader.Predecessor(servers, connected, lostHost, outageStart);
@@ -369,6 +397,7 @@ final class Simulation {
             if (!planner.unrecognized().isEmpty()) {
                 throw new IllegalStateException("the model wrote invalid entries: " + planner.unrecognized());
             }
+            planner.onConnectedSessions(listedSessions, wallSeconds());
             LostTail lost = switchover ? LostTail.NONE : LostTail.UNACKNOWLEDGED;
             boolean complete = switchover || settings.synchronous();
             ChunkResolution chunks = ChunkResolution.NONE;
@@ -385,7 +414,7 @@ final class Simulation {
             master = new Master(this, stored);
             ledger.masterStarted(master.metadata);
             if (proxied) {
-                leader = Optional.of(new Leader(this, master, plan.inherited(), complete, carriedOver, predecessor));
+                leader = Optional.of(new Leader(this, master, plan.inherited(), plan.mounts(), complete, carriedOver, predecessor));
                 leader.get().chunksRolledBack(chunks.rolledBack());
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);
@@ -463,6 +492,10 @@ final class Simulation {
         var connection = new Connection(this, mount, master);
         leader.ifPresent(current -> current.accept(connection));
         return connection;
+    }
+
+    boolean hasConnectedMountsAtEachTakeover() {
+        return alwaysConnected;
     }
 
     boolean hasChunkserverFailed() {

@@ -104,6 +104,25 @@ class TakeoverEntriesTest {
     }
 
     @Test
+    void sessionHasDepartedOnlyIfItLeftBeforeTheOutageWhileAnotherStayed() throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of("SESS 1.6", TestMetadataFiles.sessions(1, 2, 3)),
+                "2000|SESCONNECTED(3)",
+                "2000|SESDISCONNECTED(1)",
+                "2007|SESDISCONNECTED(2)");
+        Duration outage = Duration.ofSeconds(2);
+
+        PreviousMounts mounts =
+                planner.plan(planner.nextVersion(), 2_010, LostTail.NONE, true).mounts();
+        assertThat(mounts.departed(outage, Set.of())).isEqualTo(Map.of(1L, Duration.ofSeconds(10)));
+        assertThat(mounts.departed(outage, Set.of(3L))).as("after a switchover").isEmpty();
+
+        planner.accept(new ChangelogEntry(planner.nextVersion(), "2008|SESDISCONNECTED(3)"));
+        mounts = planner.plan(planner.nextVersion(), 2_010, LostTail.NONE, true).mounts();
+        assertThat(mounts.departed(outage, Set.of())).isEmpty();
+    }
+
+    @Test
     void requiresCheckpointWhenFileMayHaveReturnedToArchiveUnderRealSizeQuota() throws Exception {
         TakeoverEntries planner = plannerAfter(
                 Map.of(),

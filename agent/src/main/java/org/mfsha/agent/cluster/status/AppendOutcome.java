@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param preserved whether the new master is known to have every append reservation of the previous one
  * @param fileCount the number of files to which an append was admitted because a timeout expired, up to 1,000
- * @param files the first of these files, by inode number; the leader's log lists all, with their paths
+ * @param files the first of these files, each with its inode number and the other mount's host; the leader's log lists
+ *     all, with their paths
  * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
  */
 public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {
@@ -24,12 +25,11 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
 
     /** Describes the files in which appends may have been overwritten; empty if none is known. */
     public Optional<String> fileWarning() {
-        String more =
-                fileCount > files.size() ? " and " + (fileCount - files.size()) + " more in the new leader's log" : "";
+        String more = fileCount > files.size() ? " and " + (fileCount - files.size()) + " more" : "";
         return fileCount == 0
                 ? Optional.empty()
-                : Optional.of("appends were released by a timeout and may have been overwritten: "
-                        + String.join(", ", files) + more);
+                : Optional.of("appends did not wait for another mount; if it was appending too, records may be missing: "
+                        + String.join(", ", files) + more + "; the new leader's log has the paths");
     }
 
     /** Returns one line for each kind of risk. */
@@ -37,7 +37,8 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
         List<String> lines = new ArrayList<>(fileWarning().stream().toList());
         if (!absentSessions.isEmpty()) {
             lines.add("sessions " + absentSessions
-                    + " did not reconnect in time; if they return, they may overwrite appends to their open files");
+                    + " did not reconnect in time; if they return, they may overwrite appends to their open files;"
+                    + " the new leader's log has their hosts");
         }
         return lines;
     }

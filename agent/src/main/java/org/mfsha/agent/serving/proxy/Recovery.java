@@ -46,6 +46,7 @@ import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.recovery.ResendReport;
 import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.PreviousMounts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
@@ -59,6 +60,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 public final class Recovery implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Recovery.class.getName());
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+    private static final int MAX_LOGGED_SESSIONS = 100;
 
     /**
      * The outage duration that is assumed if the real one is unknown. It is long enough for clients to have reached
@@ -120,6 +122,7 @@ public final class Recovery implements AutoCloseable {
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
+    private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
     private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, Config config) {
         this.virtualIp = virtualIp;
@@ -223,6 +226,7 @@ public final class Recovery implements AutoCloseable {
             InheritedState inherited,
             ChunkResolution chunks,
             boolean earlierUnverified,
+            PreviousMounts previous,
             Set<Long> carriedOver,
             boolean complete,
             boolean answered,
@@ -231,13 +235,16 @@ public final class Recovery implements AutoCloseable {
             Runnable reload) {
         long now = BootClock.nanos();
         var outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
+        mounts = previous;
+        Map<Long, Duration> departed = previous.departed(outage, carriedOver);
         notCarriedOver = inherited.sessions().stream()
-                .filter(session -> !carriedOver.contains(session))
+                .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
                 .collect(Collectors.toUnmodifiableSet());
-        appendsPreserved = complete && notCarriedOver.isEmpty();
+        appendsPreserved = complete && carriedOver.containsAll(inherited.sessions());
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
         policy.chunksRolledBack(chunks.rolledBack());
+        policy.sessionsDeparted(departed, now);
         if (answered) {
             policy.repliesDelivered();
         }
@@ -325,13 +332,15 @@ public final class Recovery implements AutoCloseable {
     private AppendOutcome appendOutcome() {
         AppendRisks risks = appendRisks();
         // No paths, because the status is served without authentication.
-        List<String> files =
-                risks.inodes().stream().map(inode -> "inode " + inode).toList();
+        List<String> files = risks.files().stream()
+                .map(file -> "inode " + file.inode() + " (" + mounts.hostOf(file.session()) + ")")
+                .toList();
         return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions());
     }
 
     private void reportAppendRisks() {
-        List<Long> inodes = appendRisks().inodes();
+        AppendRisks risks = appendRisks();
+        List<Long> inodes = risks.inodes();
         Map<Long, String> paths = new HashMap<>();
         if (!inodes.isEmpty() && closed.getCount() > 0) {
             try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
@@ -342,11 +351,21 @@ public final class Recovery implements AutoCloseable {
                 LOG.log(Level.WARNING, "could not request the paths of files from mfsmaster: {0}", e.getMessage());
             }
         }
-        for (long inode : inodes) {
+        for (AppendRisks.File file : risks.files()) {
             LOG.log(
                     Level.WARNING,
-                    "an append to {0} was released by a timeout and may have been overwritten",
-                    "inode " + inode + " (" + paths.getOrDefault(inode, "unknown path") + ")");
+                    "appends to {0} did not wait for the mount on {1}; if it was appending too, records may be missing",
+                    paths.getOrDefault(file.inode(), "a file") + " (inode " + file.inode() + ")",
+                    mounts.hostOf(file.session()));
+        }
+        if (!risks.absentSessions().isEmpty()) {
+            LOG.log(
+                    Level.WARNING,
+                    "these mounts had files open, and did not reconnect in time: {0}",
+                    risks.absentSessions().stream()
+                            .limit(MAX_LOGGED_SESSIONS)
+                            .map(session -> mounts.hosts().getOrDefault(session, "unknown host") + " (session " + session + ")")
+                            .collect(Collectors.joining(", ")));
         }
     }
 

@@ -166,8 +166,8 @@ final class StatusTest {
         assertThat(StatusText.render(lossless)).contains("no acknowledged changelog entry was lost");
         assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of())))
                 .contains("no acknowledged change was lost");
-        assertThat(renderWith(lossless, new AppendOutcome(false, 2, List.of("inode 5 (/log)"), List.of(7L))))
-                .contains("overwritten: inode 5 (/log) and 1 more", "sessions [7] did not reconnect")
+        assertThat(renderWith(lossless, new AppendOutcome(false, 2, List.of("inode 5 (10.0.0.7)"), List.of(7L))))
+                .contains("may be missing: inode 5 (10.0.0.7) and 1 more", "sessions [7] did not reconnect")
                 .doesNotContain("no acknowledged change was lost");
         assertThat(StatusText.render(lossless.withLost(List.of("CREATE /a/b"), 1)))
                 .contains("1 unacknowledged changes were lost:\n    CREATE /a/b");

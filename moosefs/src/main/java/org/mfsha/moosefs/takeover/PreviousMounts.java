@@ -1,0 +1,45 @@
+package org.mfsha.moosefs.takeover;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The sessions of the previous master at the takeover. Immutable.
+ *
+ * @param hosts by session, the client's dotted IPv4 address; omitted where it is unknown
+ * @param disconnectedFor by session, the time since its disconnection, in whole seconds. Empty if no session was
+ *     connected, because the master may then have been cut off from mounts that are still running
+ */
+public record PreviousMounts(Map<Long, String> hosts, Map<Long, Duration> disconnectedFor) {
+    /** The changelog has whole seconds. */
+    private static final Duration PRECISION = Duration.ofSeconds(1);
+
+    /** Copies the maps. */
+    public PreviousMounts {
+        hosts = Map.copyOf(hosts);
+        disconnectedFor = Map.copyOf(disconnectedFor);
+    }
+
+    /**
+     * Returns the part of {@link #disconnectedFor} for the sessions that left while the previous master was serving.
+     * After a switchover there are none, because its leader knows which reservations are missing.
+     *
+     * @param outage upper bound for how long the clients have been without a master
+     * @param carriedOver the sessions whose reservations a switchover has carried over
+     */
+    public Map<Long, Duration> departed(Duration outage, Set<Long> carriedOver) {
+        if (!carriedOver.isEmpty()) {
+            return Map.of();
+        }
+        return disconnectedFor.entrySet().stream()
+                .filter(session -> session.getValue().compareTo(outage.plus(PRECISION)) > 0)
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    /** Returns the address of the session's client, or else the session's id, as text for the operator. */
+    public String hostOf(long session) {
+        return hosts.getOrDefault(session, "session " + session);
+    }
+}
