@@ -187,8 +187,8 @@ final class Messages {
     }
 
     /**
-     * Returns whether the sender of a WRITE_CHUNK_END may retry its write even after an error. It does if it has reached
-     * no chunkserver, and then sends the length 0 (writedata.c, write_worker).
+     * Returns whether the sender of a WRITE_CHUNK_END may retry its write even after an error. It does if it has
+     * reached no chunkserver, and then sends the length 0 (writedata.c, write_worker).
      */
     static boolean mayIgnoreReply(Packet end) {
         return end.payload().length < 29 || endedLength(end) == 0;

@@ -35,8 +35,8 @@ final class RequestScheduler {
     static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
 
     /**
-     * How many appends of one mount wait for an absent mount. Each occupies one of the mount's ten threads (libfuse 3.12
-     * and later, fuse_loop_mt.c), and its other operations need the rest.
+     * How many appends of one mount wait for an absent mount. Each occupies one of the mount's ten threads (libfuse
+     * 3.12 and later, fuse_loop_mt.c), and its other operations need the rest.
      */
     static final int MAX_WAITING_APPENDS = 7;
 
@@ -271,8 +271,8 @@ final class RequestScheduler {
     }
 
     /**
-     * Returns whether an append stops waiting for absent mounts, because its own mount is running out of threads. If one
-     * of them returns with buffered data, that write fails instead ({@link OvertakenWrites}).
+     * Returns whether an append stops waiting for absent mounts, because its own mount is running out of threads. If
+     * one of them returns with buffered data, that write fails instead ({@link OvertakenWrites}).
      */
     private boolean mustOvertake(Request request, long now) {
         long inode = Messages.inode(request.packet);

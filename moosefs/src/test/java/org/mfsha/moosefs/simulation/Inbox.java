@@ -91,5 +91,6 @@ final class Inbox {
                 0,
                 () -> "one request of " + consumer + " removes the inodes " + removed + " and " + inode);
         removed = inode;
+        events.trace(0, () -> "mfsmaster removes inode " + inode);
     }
 }

@@ -93,7 +93,7 @@ final class Ledger {
     private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
     private final Map<Integer, Long> truncatedAt = new HashMap<>();
     private final Set<OpenFile> overtakenFiles = new HashSet<>();
-    private final List<Mount> longGone = new ArrayList<>();
+    private final Map<Mount, Long> leftAt = new HashMap<>();
     private boolean errorsExpected;
     private long lastValue;
 
@@ -130,23 +130,25 @@ final class Ledger {
     void reported(AppendRisks risks) {
         reportedInodes.addAll(risks.inodes());
         reportedSessions.addAll(risks.absentSessions());
-        for (Mount mount : longGone) {
+        for (Mount mount : leftAt.keySet()) {
             require(
                     !mount.isDead()
                             || mount.registeredAt > Events.SECOND
-                            || !risks.absentSessions().contains(mount.session)
-                            || !simulation.hasConnectedMountsAtEachTakeover(),
+                            || !risks.absentSessions().contains(mount.session),
                     Invariant.NO_FALSE_WARNING,
                     0,
                     () -> mount + " is reported, although it had left");
         }
     }
 
-    /** Records that a mount loses its connection this long before the first takeover. */
-    void left(Mount mount, long lead) {
-        if (lead > 2 * Events.SECOND) {
-            longGone.add(mount);
-        }
+    /** Records that a mount loses its connection before the first takeover. */
+    void left(Mount mount) {
+        leftAt.put(mount, events.now());
+    }
+
+    /** Forgets the departures that cannot be told from the outage. The changelog has whole seconds. */
+    void masterStopped(Set<Long> connected, long outageStart) {
+        leftAt.values().removeIf(time -> connected.isEmpty() || outageStart - time <= 2 * Events.SECOND);
     }
 
     /**

@@ -51,7 +51,6 @@ final class Simulation {
     private final List<Application> applications = new ArrayList<>();
     private final Map<Integer, Runnable> racingBackups = new TreeMap<>();
     private Set<Long> listedSessions = Set.of();
-    private boolean alwaysConnected = true;
     private Runnable atTakeover = () -> {};
     private Master master;
     private Optional<Leader> leader = Optional.empty();
@@ -210,7 +209,7 @@ final class Simulation {
     /** A mount loses its connection before the takeover. It is dead, or returns a little after the takeover. */
     private void leave(long takeoverAt) {
         Mount mount = mounts.get(events.below(mounts.size()));
-        ledger.left(mount, takeoverAt - events.now());
+        ledger.left(mount);
         if (events.percent(50)) {
             ledger.expectErrors();
             mount.die();
@@ -343,7 +342,6 @@ final class Simulation {
         Set<Long> connected =
                 old.clients.stream().map(client -> client.mount.session).collect(Collectors.toSet());
         listedSessions = connected;
-        alwaysConnected &= !connected.isEmpty();
         Set<Chunkserver> servers =
                 chunkservers.stream().filter(old.chunks::isConnected).collect(Collectors.toSet());
         var current = new Leader.Predecessor(servers, connected, lostHost, outageStart);
@@ -355,6 +353,7 @@ final class Simulation {
         }
         leader.ifPresent(known -> ledger.reported(known.risks()));
         leader = Optional.empty();
+        ledger.masterStopped(connected, predecessor.outageStart());
 
         for (Mount mount : mounts) {
             if (!mount.isDead() && events.percent(4)) {
@@ -492,10 +491,6 @@ final class Simulation {
         var connection = new Connection(this, mount, master);
         leader.ifPresent(current -> current.accept(connection));
         return connection;
-    }
-
-    boolean hasConnectedMountsAtEachTakeover() {
-        return alwaysConnected;
     }
 
     boolean hasChunkserverFailed() {
