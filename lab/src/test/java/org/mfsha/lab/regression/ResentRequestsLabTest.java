@@ -97,7 +97,7 @@ class ResentRequestsLabTest extends TwoMountsTests {
         assertHistoryNames("removal in inode 1");
     }
 
-    /** A rename that is in flight at the crash still fails, which is the case for about a millisecond per file. */
+    /** As with plain MooseFS, a rename that was executed just before the crash can fail. */
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void hostLossesRarelyFailTheRenameOfAFileFromAnotherMount() throws Exception {

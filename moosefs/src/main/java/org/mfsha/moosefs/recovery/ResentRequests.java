@@ -189,10 +189,14 @@ final class ResentRequests {
         }
         try {
             Name name = name(ByteBuffer.wrap(lookup.packet.payload()).position(Integer.BYTES), session);
-            return exchanged.contains(name) || (changes.removals().containsKey(name) && mayBeForeign(name, session));
+            return exchanged.contains(name) || (mayResendRemoval(name, session) && mayBeForeign(name, session));
         } catch (BufferUnderflowException _) {
             return false; // The master rejects it.
         }
+    }
+
+    private boolean mayResendRemoval(Name name, long session) {
+        return changes.removals().containsKey(name) && !changes.answered().test(session, name);
     }
 
     /** Returns whether another session may have created the removed name again. */
@@ -216,7 +220,7 @@ final class ResentRequests {
             return executed && connection.fails(operation) ? fail(operation, session) : Optional.empty();
         }
         return effect.removes()
-                .filter(name -> connection.missedReplies && changes.removals().containsKey(name))
+                .filter(name -> connection.missedReplies && mayResendRemoval(name, session))
                 .flatMap(name -> removalStatus(name, session));
     }
 

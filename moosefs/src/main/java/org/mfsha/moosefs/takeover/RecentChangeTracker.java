@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
@@ -42,9 +43,9 @@ final class RecentChangeTracker implements Tracker {
 
     private record Execution(long servedSeconds, long timestampSeconds) {}
 
-    private record Removal(long servedSeconds, OptionalLong creator) {}
+    private record Removal(long servedSeconds, long version, OptionalLong creator) {}
 
-    private record Recreation(Name name, long inode, long removedAt) {}
+    private record Recreation(Name name, long inode, Removal removal) {}
 
     /** Both maps are ordered from the oldest to the newest. */
     private final LinkedHashMap<Operation, Execution> operations = new LinkedHashMap<>();
@@ -54,6 +55,7 @@ final class RecentChangeTracker implements Tracker {
     /** Present if the last entry created a removed name. The next may name its session ({@link RecentCreations}). */
     private Optional<Recreation> recreation = Optional.empty();
 
+    private final ReceivedReplies replies = new ReceivedReplies();
     private long lastSeconds;
     private long servedSeconds;
 
@@ -66,12 +68,13 @@ final class RecentChangeTracker implements Tracker {
             servedSeconds += Math.clamp(entry.timestampSeconds() - lastSeconds, 0, MAX_INTERVAL_SECONDS);
         }
         lastSeconds = Math.max(lastSeconds, entry.timestampSeconds());
+        replies.accept(entry);
         Optional<Recreation> previous = recreation;
         recreation = Optional.empty();
         switch (entry.operation().onFiles()) {
             case APPEND -> executed(new Append(entry.number(0), entry.number(1)));
             case MOVE -> moved(entry);
-            case UNLINK -> removed(name(entry, 0), new Removal(servedSeconds, OptionalLong.empty()));
+            case UNLINK -> removed(name(entry, 0), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
             case SYMLINK -> removals.remove(name(entry, 0));
             case LINK -> removals.remove(name(entry, 1));
             case CREATE -> created(name(entry, 0), entry.numericResult());
@@ -79,7 +82,7 @@ final class RecentChangeTracker implements Tracker {
                 if (entry.number(0) != 0) {
                     removals.clear(); // It can be merged into existing directories.
                 } else if ((entry.number(3) & FORCE_REMOVAL) == 0) { // mfsrmsnapshot; with -f, the name may remain.
-                    removed(name(entry, 1), new Removal(servedSeconds, OptionalLong.empty()));
+                    removed(name(entry, 1), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
                 }
             }
             case RESTORE -> removals.clear(); // They create the directories of a path.
@@ -89,7 +92,8 @@ final class RecentChangeTracker implements Tracker {
                 && previous.isPresent()
                 && previous.get().inode() == entry.number(1)) {
             var creator = OptionalLong.of(entry.number(0));
-            removed(previous.get().name(), new Removal(previous.get().removedAt(), creator));
+            Removal removal = previous.get().removal();
+            removed(previous.get().name(), new Removal(removal.servedSeconds(), removal.version(), creator));
         }
     }
 
@@ -106,7 +110,7 @@ final class RecentChangeTracker implements Tracker {
         if (entry.arguments().size() > 4 && entry.number(4) == RENAME_EXCHANGE) {
             executed(new Exchange(source, target));
         } else {
-            removed(source, new Removal(servedSeconds, OptionalLong.empty()));
+            removed(source, new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
             removals.remove(target);
         }
     }
@@ -126,8 +130,7 @@ final class RecentChangeTracker implements Tracker {
     }
 
     private void created(Name name, long inode) {
-        recreation = Optional.ofNullable(removals.remove(name))
-                .map(removal -> new Recreation(name, inode, removal.servedSeconds()));
+        recreation = Optional.ofNullable(removals.remove(name)).map(removal -> new Recreation(name, inode, removal));
     }
 
     /** Returns the directory at an argument index, with the name that follows it. */
@@ -147,13 +150,21 @@ final class RecentChangeTracker implements Tracker {
                 ? Set.of()
                 : connectedSince(operations.firstEntry().getValue().timestampSeconds(), sessions);
         Map<Name, OptionalLong> removed = new HashMap<>();
+        Map<Name, Long> versions = new HashMap<>();
         removals.forEach((name, removal) -> {
             if (isRecent(removal.servedSeconds())) {
                 removed.put(name, removal.creator());
+                versions.put(name, removal.version());
             }
         });
+        BiPredicate<Long, Long> received = replies.snapshot();
         return new RecentChanges(
-                operations.keySet(), !isRecent(missedAt) && sessions.isComplete(), senders, removed, sessions.roots());
+                operations.keySet(),
+                !isRecent(missedAt) && sessions.isComplete(),
+                senders,
+                removed,
+                (session, name) -> versions.containsKey(name) && received.test(session, versions.get(name)),
+                sessions.roots());
     }
 
     private Set<Long> connectedSince(long seconds, SessionTracker sessions) {

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.takeover;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * The last changes before a takeover that would do silent damage if a client resent their requests. The changelog shows
@@ -13,6 +14,7 @@ import java.util.Set;
  * @param senders the sessions that may have requested one of {@code operations}
  * @param removals the names that were deleted or renamed. The value is the session that has created the name again, or
  *     empty if the name does not exist. A name that an unknown session has created again is omitted
+ * @param answered tests whether a session has certainly no unanswered request that was the removal of a name
  * @param roots the inode of the directory that each session has mounted; a session is omitted if that is unknown
  */
 public record RecentChanges(
@@ -20,9 +22,11 @@ public record RecentChanges(
         boolean complete,
         Set<Long> senders,
         Map<Name, OptionalLong> removals,
+        BiPredicate<Long, Name> answered,
         Map<Long, Long> roots) {
     /** Nothing has changed. */
-    public static final RecentChanges NONE = new RecentChanges(Set.of(), true, Set.of(), Map.of(), Map.of());
+    public static final RecentChanges NONE =
+            new RecentChanges(Set.of(), true, Set.of(), Map.of(), (_, _) -> false, Map.of());
 
     /** Copies the collections. */
     public RecentChanges {

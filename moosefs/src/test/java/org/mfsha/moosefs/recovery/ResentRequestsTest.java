@@ -41,7 +41,8 @@ final class ResentRequestsTest {
                 complete,
                 Set.of(1L, 2L),
                 Map.of(new Name(9, "gone"), OptionalLong.empty(), new Name(9, "lock"), OptionalLong.of(2)),
-                Map.of(1L, 9L, 2L, 9L, 3L, 9L));
+                (session, _) -> session == 4,
+                Map.of(1L, 9L, 2L, 9L, 3L, 9L, 4L, 9L));
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
         return new Scenario(inherited, true, Duration.ofMillis(600));
@@ -130,6 +131,14 @@ final class ResentRequestsTest {
         mount.assertDelayed(lookup(1, name));
 
         assertFails(mount, request, EIO);
+    }
+
+    @Test
+    void forwardsRemovalOfSessionThatHasReceivedItsReplies() {
+        Mount mount = scenario.reconnect(4);
+
+        mount.assertForwarded(lookup(1, "lock"));
+        mount.assertForwarded(onName(UNLINK, 2, "lock"));
     }
 
     @Test

@@ -7,7 +7,8 @@ import org.mfsha.moosefs.wire.Packet;
 
 /**
  * A name that one mount creates whenever it is missing, and that another mount removes. A third process on that mount
- * calls {@code stat}, whose lookup the kernel sends even while a removal waits for its reply.
+ * calls {@code stat}, whose lookup the kernel sends even while a removal waits for its reply. It sometimes opens the
+ * file as well, which only libmfsio can do at that time.
  */
 final class Inbox {
     static final String NAME = "n";
@@ -20,6 +21,8 @@ final class Inbox {
 
     /** The file that the consumer's current request has removed; 0 if no master has executed it. */
     private int removed;
+
+    private long snapshotsAtRemoval;
 
     Inbox(Simulation simulation, Mount producer, Mount consumer) {
         this.simulation = simulation;
@@ -51,7 +54,14 @@ final class Inbox {
     }
 
     private void stat() {
-        consumer.callInAnyThread(Wire.LOOKUP, name().root(), _ -> later(consumer, this::stat));
+        consumer.callInAnyThread(Wire.LOOKUP, name().root(), reply -> {
+            if (succeeded(reply) && events.percent(30)) {
+                var inode = new Wire().u32(Wire.fields(reply.orElseThrow()).getInt());
+                consumer.callInAnyThread(Wire.OPEN, inode, _ -> later(consumer, this::stat));
+            } else {
+                later(consumer, this::stat);
+            }
+        });
     }
 
     private void consume() {
@@ -83,8 +93,12 @@ final class Inbox {
 
     /** Checks a removal before the master executes it. */
     void removing(int inode, Connection connection) {
-        // The changelog may lack the first execution or its successor, or the proxy may have ended.
-        boolean excused = !simulation.settings.synchronous() || (consumer.wasCutOff() && !connection.isProxied());
+        // See docs/reference/limitations.md. With asynchronous replication, the changelog may lack the removal.
+        long snapshots = simulation.counters.getOrDefault("snapshots", 0L);
+        boolean excused = !simulation.settings.synchronous()
+                || (consumer.wasCutOff() && !connection.isProxied())
+                || snapshots > snapshotsAtRemoval;
+        snapshotsAtRemoval = snapshots;
         simulation.ledger.require(
                 removed == 0 || removed == inode || excused,
                 Invariant.NO_REPEATED_REMOVAL,

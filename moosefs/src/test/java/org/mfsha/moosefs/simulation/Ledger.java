@@ -256,7 +256,8 @@ final class Ledger {
                 !undisturbed || !mount.isBlocked(),
                 Invariant.MOUNTS_STAY_RESPONSIVE,
                 0,
-                () -> "all threads of " + mount + " wait: " + simulation.leader().map(Leader::waitingFor));
+                () -> "all threads of " + mount + " wait: "
+                        + simulation.leader().map(Leader::waitingFor));
     }
 
     boolean isAppended(int inode) {
@@ -272,7 +273,11 @@ final class Ledger {
         if (victim.isDead() || append.file.hasFailed()) {
             return Optional.of("its mount died or got an error");
         }
-        if (isAbsent(victim) && simulation.leader().filter(leader -> leader.hasDeparted(victim)).isPresent()) {
+        if (isAbsent(victim)
+                && simulation
+                        .leader()
+                        .filter(leader -> leader.hasDeparted(victim))
+                        .isPresent()) {
             return Optional.of("its mount had left before the takeover");
         }
         simulation.leader().ifPresent(leader -> reported(leader.risks()));

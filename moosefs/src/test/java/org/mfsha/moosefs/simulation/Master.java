@@ -170,7 +170,12 @@ final class Master {
             case Wire.SNAPSHOT -> snapshot(request, in.getInt(), in.getInt());
             case Wire.CHECK -> check(request, in);
             case Wire.REPAIR -> repair(request, in.getInt(), in.limit() % Integer.BYTES == 1);
-            case Wire.LOOKUP -> reply(request, new Wire().u8(metadata.inbox == 0 ? Wire.ENOENT : Wire.OK));
+            case Wire.LOOKUP ->
+                reply(request, metadata.inbox == 0 ? new Wire().u8(Wire.ENOENT) : new Wire().u32(metadata.inbox));
+            case Wire.OPEN -> {
+                log(0, "ACQUIRE(" + request.connection.mount.session + "," + in.getInt() + ")", _ -> {});
+                reply(request, new Wire().u8(Wire.OK));
+            }
             case Wire.CREATE -> createInInbox(request);
             case Wire.UNLINK -> removeFromInbox(request);
             default -> throw new IllegalStateException("unknown request " + request.packet.type());

@@ -31,9 +31,13 @@ final class RecoveryVariantsTest {
             # Appends leave threads for other operations.
             RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 0
             # A write fails after an append has overtaken it.
-            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 0
+            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 52
             # A mount that has left is not reported.
-            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 0
+            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 13
+            # A resent removal fails.
+            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 46
+            # A new removal does not.
+            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 0
             # A write waits for the chunkservers.
             RequestScheduler, admits, writable, true, TWO_COPIES, 9
             # REPAIR waits for registration.

@@ -413,7 +413,8 @@ final class Simulation {
             master = new Master(this, stored);
             ledger.masterStarted(master.metadata);
             if (proxied) {
-                leader = Optional.of(new Leader(this, master, plan.inherited(), plan.mounts(), complete, carriedOver, predecessor));
+                leader = Optional.of(
+                        new Leader(this, master, plan.inherited(), plan.mounts(), complete, carriedOver, predecessor));
                 leader.get().chunksRolledBack(chunks.rolledBack());
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);

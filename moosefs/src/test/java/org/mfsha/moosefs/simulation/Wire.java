@@ -10,6 +10,7 @@ final class Wire {
     static final int REGISTER = 400;
     static final int LOOKUP = 406;
     static final int UNLINK = 420;
+    static final int OPEN = 430;
     static final int READ_CHUNK = 432;
     static final int WRITE_CHUNK = 434;
     static final int WRITE_CHUNK_END = 436;

@@ -129,6 +129,27 @@ final class RecentChangeTrackerTest {
     }
 
     @Test
+    void removalIsAnsweredForASessionThatHasOpenedALaterFileOfAnother() throws IOException {
+        var name = new Name(4, "x");
+        log("CREATE(4,old,1,420,18,0,0,0):8", "ACQUIRE(2,8)", "UNLINK(4,x):9");
+        log("CREATE(4,x,1,420,18,0,0,0):10", "ACQUIRE(2,10)", "ACQUIRE(1,10)", "ACQUIRE(3,8)");
+
+        assertThat(changes().answered().test(1L, name)).isTrue();
+        assertThat(changes().answered().test(2L, name)).as("the creator").isFalse();
+        assertThat(changes().answered().test(3L, name)).as("an older file").isFalse();
+
+        log("UNLINK(4,x):10");
+        assertThat(changes().answered().test(1L, name)).isFalse();
+    }
+
+    @Test
+    void removalMayBeUnansweredIfTheSessionHasReconnectedBeforeItOpenedTheFile() throws IOException {
+        log("UNLINK(4,x):9", "SESDISCONNECTED(1)", "CREATE(4,x,1,420,18,0,0,0):10", "ACQUIRE(2,10)", "ACQUIRE(1,10)");
+
+        assertThat(changes().answered().test(1L, new Name(4, "x"))).isFalse();
+    }
+
+    @Test
     void aForcedRemovalOfASnapshotMayLeaveItsName() throws IOException {
         log("SNAPSHOT(0,4,x,132,0,0,[0],0):0,1,0,0,0,0");
 
