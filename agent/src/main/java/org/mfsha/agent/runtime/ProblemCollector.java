@@ -134,7 +134,8 @@ final class ProblemCollector {
                         System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
                 .flatMap(TakeoverRecord::appends)
                 .flatMap(AppendOutcome::fileWarning)
-                .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem("after the latest takeover, " + warning)));
+                .ifPresent(warning ->
+                        problems.add(ProblemId.APPENDS_AT_RISK.problem("after the latest takeover, " + warning)));
         lastTakeover
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.

@@ -49,7 +49,8 @@ class LostClientLabTest extends RecoveryTests {
             long disconnections = countEntries("|SESDISCONNECTED(");
             assertThat(mount("client2").resolve("read.log")).hasContent("0");
             cluster.lab().kill("client2", new ProcessSelector.Named("mfsmount"));
-            Await.until("the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
+            Await.until(
+                    "the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
             // The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s.
             Thread.sleep(Duration.ofSeconds(18));
             second = cluster.lab().mount("client2");
@@ -130,7 +131,8 @@ class LostClientLabTest extends RecoveryTests {
                 assertThat(uncached.path().resolve("service" + i)).hasContent(overtaken.get(i) ? "02" : "012");
             }
         }
-        Await.until("the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
+        Await.until(
+                "the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
         String name = "service" + overtaken.indexOf(true);
         String host = cluster.lab().host("client1").address();
         cluster.awaitProblem("w1", "appends-at-risk", host);

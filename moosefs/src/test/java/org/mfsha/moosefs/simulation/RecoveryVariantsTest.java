@@ -29,7 +29,7 @@ final class RecoveryVariantsTest {
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 947
             # Appends leave threads for other operations.
-            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 0
+            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 94
             # A write fails after an append has overtaken it.
             RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 52
             # A mount that has left is not reported.
@@ -37,7 +37,7 @@ final class RecoveryVariantsTest {
             # A resent removal fails.
             ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 46
             # A new removal does not.
-            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 0
+            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 19
             # A write waits for the chunkservers.
             RequestScheduler, admits, writable, true, TWO_COPIES, 9
             # REPAIR waits for registration.

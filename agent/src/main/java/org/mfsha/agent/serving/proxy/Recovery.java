@@ -364,7 +364,8 @@ public final class Recovery implements AutoCloseable {
                     "these mounts had files open, and did not reconnect in time: {0}",
                     risks.absentSessions().stream()
                             .limit(MAX_LOGGED_SESSIONS)
-                            .map(session -> mounts.hosts().getOrDefault(session, "unknown host") + " (session " + session + ")")
+                            .map(session ->
+                                    mounts.hosts().getOrDefault(session, "unknown host") + " (session " + session + ")")
                             .collect(Collectors.joining(", ")));
         }
     }

@@ -75,7 +75,9 @@ final class PeerCodecTest {
         var appends = new AppendOutcome(
                 false,
                 99,
-                Stream.generate(() -> "inode 4294967295 (session 4294967295)").limit(99).toList(),
+                Stream.generate(() -> "inode 4294967295 (session 4294967295)")
+                        .limit(99)
+                        .toList(),
                 LongStream.range(0, 99).boxed().toList());
         var resends = new ResendOutcome(
                 99, Stream.generate(() -> "x".repeat(60)).limit(99).toList(), appends.absentSessions());
