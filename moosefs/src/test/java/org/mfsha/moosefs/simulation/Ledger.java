@@ -146,7 +146,7 @@ final class Ledger {
         leftAt.put(mount, events.now());
     }
 
-    /** Forgets the departures that cannot be told from the outage. The changelog has whole seconds. */
+    /** Forgets the departures that are too close to the outage. The changelog has whole seconds. */
     void masterStopped(Set<Long> connected, long outageStart) {
         leftAt.values().removeIf(time -> connected.isEmpty() || outageStart - time <= 2 * Events.SECOND);
     }
