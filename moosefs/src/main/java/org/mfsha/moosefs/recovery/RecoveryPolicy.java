@@ -311,7 +311,7 @@ public final class RecoveryPolicy {
      */
     public Duration unresolvedOutage(long now) {
         Stream<Long> resending = Stream.concat(
-                awaitedSessions().filter(session -> sessions.isPending(session, now) && !sessions.hasDeparted(session)),
+                awaitedSessions().filter(session -> sessions.isPending(session, now)),
                 clients.stream().filter(RecoveryPolicy::hasResentWrite).map(Client::session));
         return Duration.ofNanos(resending
                 .mapToLong(session -> sessions.backoff(session, now))

@@ -114,9 +114,8 @@ final class Sessions {
         if (before.abandoned) {
             return;
         }
-        // The previous master may have noticed a departure only after the client had been silent for a while.
-        Long leftAt = departedAt.remove(id);
-        long since = leftAt == null ? failingSince(before, now) : leftAt - MooseConstants.SILENCE_TIMEOUT.toNanos();
+        long since = hasDeparted(id) ? now - backoff(id, now) : failingSince(before, now);
+        departedAt.remove(id);
         long disconnected = now - since;
         // n attempts take about n^2 / 2 steps, and the next sleep is n steps.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
@@ -191,6 +190,11 @@ final class Sessions {
      * they fail again. Waiting in the proxy does not reset their count of attempts.
      */
     long backoff(long id, long now) {
+        Long leftAt = departedAt.get(id);
+        if (leftAt != null) {
+            // The previous master may have noticed the departure only after the client had been silent for a while.
+            return now - leftAt + MooseConstants.SILENCE_TIMEOUT.toNanos();
+        }
         Session session = get(id);
         return session.connected ? session.backoff : now - session.disconnectedAt;
     }

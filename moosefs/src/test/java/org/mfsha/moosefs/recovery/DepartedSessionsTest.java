@@ -62,6 +62,14 @@ final class DepartedSessionsTest {
         assertThat(scenario.policy.appendRisks(scenario.now).files()).containsExactly(new AppendRisks.File(FILE, 1));
     }
 
+    /** The successor may not recognize the departure, and must still wait long enough for the resent requests. */
+    @Test
+    void passesItsBackoffToTheSuccessor() {
+        Scenario scenario = scenario();
+
+        assertThat(scenario.policy.unresolvedOutage(scenario.now)).isEqualTo(Duration.ofSeconds(40));
+    }
+
     @Test
     void awaitsItsWritesIfItReturnsBeforeTheFirstAppend() {
         Scenario scenario = scenario();
