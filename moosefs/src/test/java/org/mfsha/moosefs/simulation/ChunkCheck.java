@@ -3,6 +3,7 @@ package org.mfsha.moosefs.simulation;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.layout.FileChunks;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
@@ -18,7 +19,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  * @param stored the standby's changelog, which starts at version 1
  */
 record ChunkCheck(Simulation simulation, List<Entry> stored) implements MetadataSource {
-    ChunkResolution run(ChunkOperationCheck check, boolean complete) {
+    ChunkResolution run(ChunkOperationCheck check, Set<String> lostHost, boolean complete) {
         boolean firewalled = simulation.events.percent(10);
         for (Chunkserver server : simulation.chunkservers) {
             for (ChunkOperation operation : check.operations()) {
@@ -33,8 +34,9 @@ record ChunkCheck(Simulation simulation, List<Entry> stored) implements Metadata
             simulation.count("takeover entries " + entry.substring(0, entry.indexOf('(')));
         });
         boolean anySilent = firewalled || simulation.chunkservers.stream().anyMatch(Chunkserver::isSilent);
-        boolean survivorAnswered =
-                !firewalled && !simulation.chunkservers.stream().allMatch(Chunkserver::isSilent);
+        boolean survivorAnswered = !firewalled
+                && simulation.chunkservers.stream()
+                        .anyMatch(server -> !server.isSilent() && !lostHost.contains(server.address()));
         for (ChunkResolution.Unverified unverified : resolution.unverified()) {
             simulation.ledger.reported(unverified, anySilent, survivorAnswered && complete);
         }

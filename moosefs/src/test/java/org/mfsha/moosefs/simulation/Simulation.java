@@ -402,8 +402,9 @@ final class Simulation {
             ChunkResolution chunks = ChunkResolution.NONE;
             if (proxied) {
                 LostTail bound = complete ? lost : LostTail.UNBOUNDED;
+                Set<String> lostHost = predecessor.lostHost();
                 chunks = new ChunkCheck(this, stored)
-                        .run(planner.checkChunkOperations(bound, predecessor.lostHost(), true), complete);
+                        .run(planner.checkChunkOperations(bound, lostHost, true), lostHost, complete);
                 planner.resolved(chunks);
             }
             TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost, proxied);
