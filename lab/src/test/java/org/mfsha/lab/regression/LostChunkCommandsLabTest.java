@@ -361,10 +361,15 @@ class LostChunkCommandsLabTest {
                 Path image = cluster.lab().mount("client1").resolve(name + "/image" + file);
                 writers.add(threads.submit(() -> {
                     int chunk = 0;
-                    for (; chunk < CHUNKS && !stopped.get(); chunk++) {
-                        write(image, chunk * CHUNK, "O");
-                        overwritten.incrementAndGet();
-                        Thread.sleep(250); // The pace of the application.
+                    // The image stays open, because a frozen agent would hold the reply to each new open.
+                    try (var open = new RandomAccessFile(image.toFile(), "rw")) {
+                        for (; chunk < CHUNKS && !stopped.get(); chunk++) {
+                            open.seek(chunk * CHUNK);
+                            open.write('O');
+                            open.getFD().sync();
+                            overwritten.incrementAndGet();
+                            Thread.sleep(250); // The pace of the application.
+                        }
                     }
                     return chunk;
                 }));

@@ -37,7 +37,7 @@ class LostClientLabTest extends RecoveryTests {
     private static final int LOGS = 12;
 
     /** The proxy waits for the owner of a chunk lock for 81 s. */
-    private static final Duration LOCK_WAIT = Duration.ofSeconds(120);
+    private static final Duration LOCK_WAIT = Duration.ofMinutes(2);
 
     /** Runs first, because it expects that no session is reported. */
     @Test
