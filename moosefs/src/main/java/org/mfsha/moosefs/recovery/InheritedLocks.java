@@ -321,14 +321,12 @@ final class InheritedLocks {
     }
 
     /**
-     * Returns whether each awaited lock of the file probably belongs to an absent session. A connected owner ends its
-     * write within seconds, unless it is stalled on an absent chunkserver.
+     * Returns whether each awaited lock of the file certainly belongs to an absent session. A connected owner can stay
+     * silent for a minute, while it sends its buffered data to the chunkservers.
      */
-    boolean awaitsOnly(Predicate<Long> isAbsent, long inode, Sessions sessions, long now) {
+    boolean awaitsOnly(Predicate<Long> isAbsent, long inode, Sessions sessions) {
         return awaitedLocks(inode, sessions)
-                .allMatch(lock -> mayBeStalled(now)
-                        ? lock.possibleOwners.stream().allMatch(isAbsent)
-                        : likelyOwners(lock, sessions).anyMatch(isAbsent));
+                .allMatch(lock -> lock.possibleOwners.stream().allMatch(isAbsent));
     }
 
     /** Returns when the awaited writes to the file have certainly been aborted; {@code now} if there are none. */

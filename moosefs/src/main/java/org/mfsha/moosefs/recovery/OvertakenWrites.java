@@ -120,7 +120,6 @@ final class OvertakenWrites {
         var writer = new Writer(request.session(), Messages.inode(request.packet));
         boolean refused = usesOldLock(request)
                 ? isLate(writer.session, writer.inode)
-                        || (wasAppendedEarly(writer.inode) && inherited.isOpen(writer.session, writer.inode))
                 : request.type == Messages.WRITE_CHUNK && isFenced(writer.session, writer.inode, now);
         if (refused && request.type == Messages.WRITE_CHUNK) {
             retries.remove(writer);

@@ -280,7 +280,7 @@ final class RequestScheduler {
                 && overtaken.hasRoomFor(inode)
                 && !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
-                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions, now)
+                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions)
                 && inherited.openers(inode).stream()
                         .allMatch(session -> overtaken.isAbsent(session) || !sessions.isPending(session, now))
                 && request.client.delayedAppends() > MAX_WAITING_APPENDS;

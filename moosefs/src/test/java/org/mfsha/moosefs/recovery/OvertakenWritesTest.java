@@ -22,18 +22,23 @@ import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Tests the appends that stop waiting for an absent mount. Sessions 1 and 2 have eight files open, each with a locked
- * chunk whose id is that of the inode. Session 1 is absent, and session 2 appends.
+ * Tests the appends that stop waiting for an absent mount. Session 1 has eight files open, each with a locked chunk
+ * whose id is that of the inode. Session 1 is absent, and session 2 appends.
  */
 final class OvertakenWritesTest {
     private static final int FILES = 8;
     private static final int FIRST = 11;
     private static final int EIO = 22;
 
-    private final Scenario scenario = new Scenario(
-            inodes().boxed().collect(Collectors.toMap(inode -> inode, _ -> Set.of(1L, 2L))),
-            inodes().mapToObj(inode -> Scenario.openWrite(inode, inode, false)).toArray(OpenWrite[]::new));
+    private final Scenario scenario = lockedFiles(Set.of(1L));
     private final Mount appender = scenario.reconnect(2);
+
+    private static Scenario lockedFiles(Set<Long> openers) {
+        return new Scenario(
+                inodes().boxed().collect(Collectors.toMap(inode -> inode, _ -> openers)),
+                inodes().mapToObj(inode -> Scenario.openWrite(inode, inode, false))
+                        .toArray(OpenWrite[]::new));
+    }
 
     private static LongStream inodes() {
         return LongStream.range(FIRST, FIRST + FILES);
@@ -78,13 +83,16 @@ final class OvertakenWritesTest {
     }
 
     @Test
-    void keepsWaitingWhileAConnectedOwnerMayBeStalledOnAnAbsentChunkserver() {
-        scenario.registration(Scenario.CHUNKSERVER_ABSENT);
-        append(FILES);
+    void keepsWaitingWhileAConnectedMountMayStillBeWriting() {
+        Scenario shared = lockedFiles(Set.of(1L, 2L));
+        shared.registration(Scenario.FINISHED);
+        Mount owner = shared.reconnect(2);
+        IntStream.range(FIRST, FIRST + FILES).forEach(inode -> owner.assertDelayed(reserve(inode, inode)));
 
-        scenario.advance(70_000);
+        shared.advance(70_000);
 
-        appender.assertMasterReceived();
+        owner.assertMasterReceived();
+        owner.assertForwarded(writeEnd(1, FIRST, FIRST));
     }
 
     @Test
@@ -112,13 +120,12 @@ final class OvertakenWritesTest {
     }
 
     @Test
-    void failsTheEndOfAStalledWriteOfAnyMount() {
+    void failsTheEndOfAStalledWriteOfTheReturningMount() {
         overtakeFirstFile();
         Mount late = scenario.reconnect(1);
         scenario.advance(30_000);
 
         assertFails(late, writeEnd(1, FIRST, FIRST));
-        assertFails(appender, writeEnd(1, FIRST, FIRST));
     }
 
     @Test
