@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.ClientTools;
+import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
@@ -73,7 +75,10 @@ class LostChunkCommandsLabTest {
             this.root = cluster.lab().mount("client1");
             cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
             Path live = Files.createDirectory(root.resolve("live"));
-            run("sh", "-c", "mfssetsclass %1$dCP %2$s || mfssetgoal %1$d %2$s".formatted(copies, live));
+            if (copies == 1 && cluster.lab().hosts(HostKind.CHUNKSERVER).size() > 1) {
+                new ClientTools(cluster.lab().host("client1")).createStorageClass("single", "-K", "1*");
+                run("mfssetsclass", "single", live.toString());
+            }
             for (String name : List.of("duplicated", "duplicated-truncated", "template")) {
                 write(live.resolve(name), 0, OLD);
             }
@@ -269,6 +274,7 @@ class LostChunkCommandsLabTest {
     void adoptionUndoesLostOperationsOnSingleCopies() throws Exception {
         try (Cluster cluster = Cluster.prepare(Cluster.spec().withHosts(2, 1, 2, 1))) {
             Lab lab = cluster.lab();
+            lab.restrictExports("secret"); // Allows the creation of a storage class.
             var _ = StandaloneMaster.startOnVirtualIp(lab.host("m1"));
             for (String host : List.of("cs1", "cs2", "m1", "m2", "w1")) {
                 lab.start(host);

@@ -240,6 +240,21 @@ public enum ChangelogOperation {
         return list.toString();
     }
 
+    /**
+     * Returns whether the operation may remove a chunk from the last file that has it (filesystem.c, the callers of
+     * chunk_delete_file). A write does not, because it replaces a chunk only if another file has it too.
+     */
+    public boolean mayReleaseChunks() {
+        return switch (this) {
+            case UNLINK, MOVE, PURGE, TRASH_REMOVE, EMPTYTRASH, EMPTYSUSTAINED, EMPTYRESERVED -> true;
+            default ->
+                switch (onChunks) {
+                    case SHARE, DETACH, SET_LENGTH, REPAIR, ROLL_BACK -> true;
+                    case NONE, WRITE, TRUNCATE, UNLOCK, ADD, DELETE, SKIP_IDS, SET_VERSION, CHUNKSERVER -> false;
+                };
+        };
+    }
+
     public OnChunks onChunks() {
         return onChunks;
     }

@@ -56,6 +56,12 @@ final class ChunkHistory {
         /** Whether the previous chunk was changed through another file afterwards, or deleted. */
         boolean previousChanged;
 
+        /**
+         * Whether the previous chunk may have lost its last file afterwards. mfsmaster then deletes its copies, and logs
+         * that only later, or never while a chunkserver is absent (chunks.c, CHUNKDEL).
+         */
+        boolean previousMayBeUnused;
+
         /** Whether a snapshot or {@code mfsappendchunks} may have given the new chunk to further files. */
         boolean mayBeShared;
 
@@ -78,6 +84,7 @@ final class ChunkHistory {
 
         private void acceptUnknown(ChangelogEntry entry) {
             current = OptionalLong.empty();
+            previousMayBeUnused |= entry.version() > operation.entryVersion();
             mayBeShared |= entry.version() > operation.entryVersion();
             mayBeDetached |= entry.version() > operation.entryVersion();
         }
@@ -135,6 +142,7 @@ final class ChunkHistory {
         }
 
         private void watch(ParsedEntry entry) throws MetadataException {
+            previousMayBeUnused |= entry.operation().mayReleaseChunks();
             switch (entry.operation().onChunks()) {
                 case SHARE -> mayBeShared = true;
                 case DELETE -> previousChanged |= previous.equals(OptionalLong.of(entry.number(0)));
@@ -259,10 +267,10 @@ final class ChunkHistory {
         started.forEach(trace -> traces.put(trace.operation, trace));
     }
 
-    /** Returns, by chunk, all positions that hold the operations' chunks before the entry with the given version. */
-    Map<Long, List<Position>> positions(Collection<ChunkOperation> operations, long version) throws IOException {
+    /** Returns, by chunk, all positions that hold these chunks before the entry with the given version. */
+    Map<Long, List<Position>> positions(Collection<Long> chunks, long version) throws IOException {
         Map<Long, List<Position>> found = new HashMap<>();
-        operations.forEach(operation -> found.put(operation.chunk(), new ArrayList<>()));
+        chunks.forEach(chunk -> found.put(chunk, new ArrayList<>()));
         source.readFiles(version, new FileChunks.Visitor() {
             @Override
             public void file(long inode) {}

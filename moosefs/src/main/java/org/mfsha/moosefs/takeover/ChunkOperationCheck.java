@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.takeover.ChunkHistory.Position;
 import org.mfsha.moosefs.takeover.ChunkHistory.Trace;
 import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
@@ -263,14 +264,23 @@ public final class ChunkOperationCheck {
             List<ChunkOperation> unlocated = selected.stream()
                     .filter(operation -> history.of(operation).mayBeShared || !isStillInItsFile(operation))
                     .toList();
+            List<Long> wanted = Stream.concat(
+                            unlocated.stream().map(ChunkOperation::chunk),
+                            selected.stream().filter(this::mayBeOnlyCopy).map(this::previous))
+                    .toList();
             Map<Long, List<Position>> found = Map.of();
             try {
-                found = unlocated.isEmpty() ? found : history.positions(unlocated, end.nextVersion());
+                found = wanted.isEmpty() ? found : history.positions(wanted, end.nextVersion());
             } catch (IOException e) {
                 failure = String.valueOf(e.getMessage());
             }
             for (ChunkOperation operation : selected) {
-                long previous = history.of(operation).previous.orElseThrow();
+                long previous = previous(operation);
+                if (mayBeOnlyCopy(operation)
+                        && found.getOrDefault(previous, List.of()).isEmpty()) {
+                    report(operation, replaces(previous) + ", which may have been deleted afterwards");
+                    continue;
+                }
                 Optional<List<Position>> located = Optional.ofNullable(found.get(operation.chunk()));
                 List<Position> own = isStillInItsFile(operation)
                         ? List.of(new Position(operation.inode(), operation.index()))
@@ -291,6 +301,15 @@ public final class ChunkOperationCheck {
                                     + " again, so a write that was in progress fails");
                 }
             }
+        }
+
+        private long previous(ChunkOperation operation) {
+            return history.of(operation).previous.orElseThrow();
+        }
+
+        /** Returns whether the duplicate may exist, and have the only copy of the data that it took over. */
+        private boolean mayBeOnlyCopy(ChunkOperation operation) {
+            return !isCertainlyLost(operation) && history.of(operation).previousMayBeUnused;
         }
 
         private boolean isStillInItsFile(ChunkOperation operation) {

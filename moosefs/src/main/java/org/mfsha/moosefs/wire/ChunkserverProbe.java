@@ -86,13 +86,15 @@ public final class ChunkserverProbe implements AutoCloseable {
 
     /**
      * Asks for the result of a command that creates a chunk or increases its version. A chunk also counts as present
-     * if it has been converted to erasure-coded parts. Two parts are requested, because one may be missing.
+     * if it has been converted to erasure-coded parts. Two parts are requested, because one may be missing. Parts
+     * with an older version do not count: they stay on the disks for a while after a write.
      *
      * @param previousVersion the version before the command; 0 if the command creates the chunk
      * @throws IOException as for {@link #find}
      */
     public Presence findResult(long chunk, long previousVersion) throws IOException {
-        int status = read(chunk, previousVersion == 0 ? IMPOSSIBLE_VERSION : (int) previousVersion + 1);
+        int version = previousVersion == 0 ? IMPOSSIBLE_VERSION : (int) previousVersion + 1;
+        int status = read(chunk, version);
         if (status == WRONG_VERSION && previousVersion != 0) {
             return switch (read(chunk, (int) previousVersion)) {
                 case OK -> Presence.HAS_PREVIOUS_VERSION;
@@ -102,7 +104,8 @@ public final class ChunkserverProbe implements AutoCloseable {
         }
         Presence presence = presence(status);
         for (int i = 0; i < FIRST_PARTS.size() && presence == Presence.ABSENT; i++) {
-            presence = find((FIRST_PARTS.get(i) << PART_SHIFT) | chunk);
+            int partStatus = read((FIRST_PARTS.get(i) << PART_SHIFT) | chunk, version);
+            presence = partStatus == WRONG_VERSION && previousVersion != 0 ? Presence.ABSENT : presence(partStatus);
         }
         return presence;
     }

@@ -164,6 +164,25 @@ class ChunkOperationCheckTest {
                 .containsExactly(previousVersion);
     }
 
+    /** The silent chunkserver may have made the duplicate, and then have deleted the chunk of a removed snapshot. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"UNLINK(1,g):6", "EMPTYTRASH(1):1,0,6", "LENGTH(6,0,1)", "SNAPSHOT(0,1,g,4,0,0,0,0):0,1,0,0,0"})
+    void rollsBackInDoubtOnlyToChunkThatAFileStillHas(String removal) throws IOException {
+        log(DUPLICATION + " " + removal);
+        restored.put(5L, 2000L);
+
+        ChunkResolution unused = resolve(Presence.ABSENT, Presence.UNKNOWN);
+        assertThat(unused.entries()).isEmpty();
+        assertThat(unused.unverified())
+                .singleElement()
+                .satisfies(kept -> assertThat(kept.reason()).contains("may have been deleted"));
+        assertThat(resolve(Presence.ABSENT, Presence.ABSENT).entries()).containsExactly("ROLLBACK(5,1,70,2000)");
+
+        restored.put(7L, 70L);
+        assertThat(resolve(Presence.ABSENT, Presence.UNKNOWN).entries()).containsExactly("ROLLBACK(5,1,70,2000)");
+    }
+
     @Test
     void followsChangesOfChunkserverList() throws IOException {
         log("CSDBOP(2,167772169,9500,1) CSDBOP(1,167772162,9422,0) CSDBOP(4,167772169,9500,0)");
