@@ -76,9 +76,14 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
         return new Fault(
                 "kill -9 of " + names(selectors) + " on " + role,
                 topology -> {
+                    String host = topology.name(role);
+                    // All are looked up first, because mfsmaster dies with its agent.
                     for (ProcessSelector selector : selectors) {
                         Lab.requireMatch(
-                                topology.lab().kill(topology.name(role), selector), selector, topology.name(role));
+                                topology.lab().processes(host, selector).size(), selector, host);
+                    }
+                    for (ProcessSelector selector : selectors) {
+                        var _ = topology.lab().kill(host, selector);
                     }
                 },
                 topology -> topology.lab().start(topology.name(role)));
