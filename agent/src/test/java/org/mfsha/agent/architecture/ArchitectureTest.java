@@ -298,6 +298,9 @@ final class ArchitectureTest {
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
                 .and()
+                // Polls an overloaded chunkserver, which does not announce when it has time again.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.ChunkOperationResolver")
+                .and()
                 // Delays the restart of a failed task.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.workers.Workers")
                 .and()

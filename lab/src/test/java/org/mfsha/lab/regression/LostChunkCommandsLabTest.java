@@ -183,7 +183,7 @@ class LostChunkCommandsLabTest {
         return text;
     }
 
-    /** Returns the text at an offset, without the zero bytes that follow it. A missing chunk would block for minutes. */
+    /** Returns the text at an offset, without the zeros that follow it. A missing chunk would block for minutes. */
     private String read(Path path, long offset) throws Exception {
         return threads.submit(() -> {
                     try (var file = new RandomAccessFile(path.toFile(), "r")) {
@@ -212,7 +212,7 @@ class LostChunkCommandsLabTest {
         assertThat(result.exit()).as(result.output()).isZero();
     }
 
-    /** The other candidate still reaches the port, because it would otherwise cause a switchover after a few seconds. */
+    /** The other candidate still reaches the port, because it would otherwise soon cause a switchover. */
     private static void cutOffChunkservers(Cluster cluster, String master) throws Exception {
         String other = cluster.lab().host(cluster.otherCandidate(master)).address();
         addRule(cluster, master, "ip daddr != " + other + " tcp sport 9420 drop");

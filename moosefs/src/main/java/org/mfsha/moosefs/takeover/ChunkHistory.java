@@ -57,8 +57,8 @@ final class ChunkHistory {
         boolean previousChanged;
 
         /**
-         * Whether the previous chunk may have lost its last file afterwards. mfsmaster then deletes its copies, and logs
-         * that only later, or never while a chunkserver is absent (chunks.c, CHUNKDEL).
+         * Whether the previous chunk may have lost its last file afterwards. mfsmaster then deletes its copies, and
+         * logs that only later, or never while a chunkserver is absent (chunks.c, CHUNKDEL).
          */
         boolean previousMayBeUnused;
 
@@ -249,7 +249,7 @@ final class ChunkHistory {
         follow(version, started);
     }
 
-    /** Publishes the traces only at the end of the changelog, because the later entries decide whether they are safe. */
+    /** Publishes the traces only at the end of the changelog, because later entries decide whether they are safe. */
     private void follow(long fromVersion, List<Trace> started) throws IOException {
         source.readEntries(fromVersion, entry -> {
             if (lostEntries.contains(entry.version())) {

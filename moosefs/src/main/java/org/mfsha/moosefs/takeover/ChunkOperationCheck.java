@@ -154,8 +154,8 @@ public final class ChunkOperationCheck {
     }
 
     /**
-     * Decides about the operations that are still in doubt. Reads the source only if one of them creates a chunk. If the
-     * source fails, the affected operations are reported as unverified.
+     * Decides about the operations that are still in doubt. Reads the source only if one of them creates a chunk. If
+     * the source fails, the affected operations are reported as unverified.
      */
     public ChunkResolution resolve(MetadataSource source) {
         return new Resolver(source).resolve();
@@ -175,9 +175,10 @@ public final class ChunkOperationCheck {
     }
 
     /**
-     * Returns whether a duplication may be rolled back although a chunkserver that does not answer may have executed it.
-     * A mount confirms data to its application only after the end of the write is logged (writedata.c, write_worker).
-     * If no chunkserver answers at all, the cause is a firewall or a power failure, and says nothing about the command.
+     * Returns whether a duplication may be rolled back although a chunkserver that does not answer may have executed
+     * it. A mount confirms data to its application only after the end of the write is logged (writedata.c,
+     * write_worker). If no chunkserver answers at all, the cause is a firewall or a power failure, which is no evidence
+     * about the command.
      */
     private boolean mayRollBackInDoubt(ChunkOperation operation) {
         return !chunkservers.isEmpty()

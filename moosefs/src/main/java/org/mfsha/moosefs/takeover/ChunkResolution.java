@@ -28,12 +28,12 @@ public record ChunkResolution(
     /**
      * An operation whose new chunk no longer belongs to any file.
      *
-     * @param mayExist whether a chunkserver that did not answer may have the chunk, so that a mount may be writing to it
+     * @param mayExist whether a chunkserver that did not answer may have the chunk, and a mount may be writing to it
      */
     public record RolledBack(ChunkOperation operation, boolean mayExist) {}
 
     /**
-     * An operation that the operator must be told about.
+     * An operation that must be reported to the operator.
      *
      * @param reason what is known and what the takeover has done, as a clause without file names
      */

@@ -14,7 +14,7 @@ import org.mfsha.moosefs.takeover.MetadataSource;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
 /**
- * Drives the real {@link ChunkOperationCheck}, as the agent's {@code ChunkOperationResolver} does with sockets and files.
+ * Drives the real {@link ChunkOperationCheck}, as the agent's {@code ChunkOperationResolver} does.
  *
  * @param stored the standby's changelog, which starts at version 1
  */

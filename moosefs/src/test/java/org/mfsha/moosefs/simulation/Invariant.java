@@ -12,7 +12,7 @@ enum Invariant {
     NO_ERASED_CHUNK,
     /** A takeover leaves no file or snapshot with a chunk that exists nowhere, unless it reports that chunk. */
     CHUNKS_EXIST,
-    /** A takeover that reaches all chunkservers leaves no chunk with a version that is later than that of its copies. */
+    /** A takeover that reaches all chunkservers leaves no chunk with a later version than that of its copies. */
     VERSIONS_EXIST,
     /** A new chunk gets all its copies while enough chunkservers are running. */
     TWO_COPIES,
