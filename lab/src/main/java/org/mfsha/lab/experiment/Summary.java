@@ -67,7 +67,7 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
 
     /**
      * Sums numbers, counts list elements and computes the percentiles of durations. Text values are omitted.
-     * A map has the sum for each key, or the maximum if its values are durations.
+     * A map of numbers has the sum for each key, or the maximum if they are durations. Other maps are omitted.
      */
     private static Map<String, Object> statistics(List<RoundResult> results) {
         Map<String, Object> statistics = new LinkedHashMap<>(Map.of("runs", results.size()));
@@ -79,7 +79,7 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                             .map(result -> result.metrics().get(name))
                             .filter(Objects::nonNull)
                             .toList();
-                    if (values.getFirst() instanceof Map) {
+                    if (values.stream().allMatch(Summary::isMapOfNumbers)) {
                         statistics.put(name, merge(values, name.endsWith("_ms") ? Math::max : Long::sum));
                     } else if (name.endsWith("_ms")) {
                         statistics.put(
@@ -96,6 +96,10 @@ record Summary(Map<String, Object> settings, List<RoundResult> results, List<Str
                     }
                 });
         return statistics;
+    }
+
+    private static boolean isMapOfNumbers(Object value) {
+        return value instanceof Map<?, ?> map && map.values().stream().allMatch(Long.class::isInstance);
     }
 
     private static Map<String, Long> merge(List<Object> maps, BinaryOperator<Long> operator) {
