@@ -81,6 +81,15 @@ class SummaryTest {
     }
 
     @Test
+    void sumsMapsOfNumbersAndOmitsOtherMaps() {
+        RoundResult round = result("one").with("codes", Map.of("EIO", 2L)).with("agents", Map.of("m1", "leader"));
+
+        assertThat(new Summary(Map.of(), List.of(round, round), List.of()).toJson())
+                .containsEntry("codes", Map.of("EIO", 4L))
+                .doesNotContainKey("agents");
+    }
+
+    @Test
     void failsExperimentIfClusterRunWasAborted() {
         assertThat(new Summary(Map.of(), List.of(result("one")), List.of("no leader")).passed())
                 .isFalse();
