@@ -30,17 +30,7 @@ final class InSyncWriterTest {
     @Test
     void reportsBlockedWriteWithoutBlockingCaller() throws IOException, InterruptedException {
         Path spare = Files.createFile(directory.resolve("in-sync.spare"));
-        // While another process holds a lease on the file, opening it for writing blocks (fcntl(2), F_SETLEASE).
-        Process holder = new ProcessBuilder("python3", "-c", """
-                import fcntl, signal, sys
-                signal.signal(signal.SIGIO, signal.SIG_IGN)
-                file = open(sys.argv[1])
-                fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK)
-                print("held", flush=True)
-                sys.stdin.read()
-                """, spare.toString())
-                .redirectErrorStream(true)
-                .start();
+        Process holder = FileLease.hold(spare);
         var writer = new InSyncWriter(directory, Duration.ofMillis(50));
         try {
             assertThat(holder.inputReader().readLine()).isEqualTo("held");

@@ -113,15 +113,7 @@ final class SystemdNotifierTest {
     @Test
     void keepsStalledCoreAliveWhileTheDiskIsBlocked() throws Exception {
         Path spare = Files.createFile(directory.resolve("probe.spare"));
-        // While another process holds a lease on the file, opening it for writing blocks (fcntl(2), F_SETLEASE).
-        Process holder = new ProcessBuilder("python3", "-c", """
-                import fcntl, signal, sys
-                signal.signal(signal.SIGIO, signal.SIG_IGN)
-                file = open(sys.argv[1])
-                fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK)
-                print("held", flush=True)
-                sys.stdin.read()
-                """, spare.toString()).start();
+        Process holder = FileLease.hold(spare);
         try {
             assertThat(holder.inputReader().readLine()).isEqualTo("held");
             Thread watcher = watchStalledCore("100000");
