@@ -310,14 +310,10 @@ final class InheritedLocks {
      * A session that had left before the grant does not own the lock. It stays a possible owner nevertheless, because
      * MooseFS 3 does not log its reconnection.
      */
-    private static Stream<Long> likelyOwners(Lock lock, Sessions sessions) {
+    private static boolean hasLikelyOwner(Lock lock, Sessions sessions) {
         long grantedAt = lock.expiresAt - ChunkLocks.LOCK_TIMEOUT;
         return lock.possibleOwners.stream()
-                .filter(session -> !lock.write.isLocated() || !sessions.hasDepartedBefore(session, grantedAt));
-    }
-
-    private static boolean hasLikelyOwner(Lock lock, Sessions sessions) {
-        return likelyOwners(lock, sessions).findAny().isPresent();
+                .anyMatch(session -> !lock.write.isLocated() || !sessions.hasDepartedBefore(session, grantedAt));
     }
 
     /**
