@@ -1,6 +1,7 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Mounts;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Starts the daemons of a host that are not already running, and waits until they are ready. */
 final class Daemons {
@@ -95,6 +97,9 @@ final class Daemons {
                 clean ? "-u" : "-a",
                 "-c",
                 host.etc("mfsmaster.cfg").toString());
+        // A client that waits for a locked chunk in the first second would crash mfsmaster, and nothing restarts it.
+        var clients = new InetSocketAddress(LabNetwork.VIRTUAL_IP, spec.ports().clients());
+        host.namespace().call(() -> MasterProbe.initialize(clients));
     }
 
     void startChunkserver(Host host) throws IOException, InterruptedException {

@@ -192,7 +192,7 @@ final class Cells {
                 name,
                 "site",
                 trials,
-                (int) Math.max(150, 60 * minutes + 45),
+                (int) Math.max(180, 60 * minutes + 45),
                 Map.of("system", system, "faults", faults, "minutes", minutes),
                 (runner, trial) -> runner.site(system.equals("plain"), faults, minutes, trial));
     }
