@@ -220,10 +220,11 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     void awaitProblem(String text) {
-        Await.until(
-                text,
-                () -> replica.problems().stream()
-                        .anyMatch(problem -> problem.message().contains(text)));
+        Await.until(text, () -> hasProblem(text));
+    }
+
+    boolean hasProblem(String text) {
+        return replica.problems().stream().anyMatch(problem -> problem.message().contains(text));
     }
 
     boolean isServing() {

@@ -76,7 +76,8 @@ final class FakeGuard extends Process {
         if (!isAlive()) {
             throw new IOException("Broken pipe");
         }
-        calls.add(PREFIX + command);
+        // The recovery's reload comes about a second after a takeover, at any point of a slow test.
+        calls.add(Thread.currentThread().getName().equals("move-client-port") ? "move port" : PREFIX + command);
         String[] fields = command.split(" ", 2);
         Runnable handler = handlers.remove(fields[0]);
         if (handler != null) {

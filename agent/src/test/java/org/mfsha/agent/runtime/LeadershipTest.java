@@ -178,7 +178,11 @@ final class LeadershipTest {
         answer(new Event.SwitchoverDryRun(Optional.empty()), true, "b");
         answer(new Event.SwitchoverRequested(Optional.empty()), true, "");
         node.execute(new Action.Salvage(2));
-        assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(2, first + 1)));
+        EventQueue.Entry next = node.nextEntry();
+        while (next instanceof EventQueue.Entry.SubmittedCommand) {
+            next = node.nextEntry(); // The leader repeats its request every second, and a salvage can take longer.
+        }
+        assertThat(next).isEqualTo(new EventQueue.Entry.PostedEvent(new Event.Salvaged(2, new Position(2, first + 1))));
     }
 
     @Test
@@ -329,10 +333,14 @@ final class LeadershipTest {
 
         node.virtualIp.hasLink = false;
 
-        for (int second = 0; second < 4; second++) {
-            answer(new Event.SwitchoverDryRun(Optional.empty()), false, "no hot standby is available");
-        }
-        node.awaitProblem("the link is down; no other node can take over: no hot standby is available");
+        String expected = "the link is down; no other node can take over: no hot standby is available";
+        Await.until(expected, () -> {
+            node.poll(Duration.ZERO).map(EventQueue.Entry.SubmittedCommand.class::cast).ifPresent(request -> {
+                assertThat(request.command()).isEqualTo(new Event.SwitchoverDryRun(Optional.empty()));
+                request.result().complete(new Action.CommandResult(false, "no hot standby is available"));
+            });
+            return node.hasProblem(expected);
+        });
     }
 
     private void answer(Event.Command expected, boolean accepted, String text) throws InterruptedException {
