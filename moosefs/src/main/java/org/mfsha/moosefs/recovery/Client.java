@@ -13,6 +13,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
@@ -53,9 +54,13 @@ public final class Client {
      */
     private static final long HANDOVER_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
+    /** After this time, nothing prevents the handover, so that no client can prolong the recovery. */
+    static final long FORCED_HANDOVER = HANDOVER_TIMEOUT + REPLY_TIMEOUT;
+
     private static final int REQUEST_OVERHEAD_BYTES = 200;
     private static final int MAX_NOTIFICATIONS = 256;
     private static final int REGISTER_CODE_OFFSET = 64;
+    private static final int SESSION_FLAGS_OFFSET = 16;
     private static final int NEW_SESSION = 2;
     private static final int RECONNECT = 3;
     private static final int NEW_META_SESSION = 5;
@@ -83,7 +88,7 @@ public final class Client {
 
     final Endpoint endpoint;
 
-    /** False after the master refused an unlock on this connection: the export is read-only. */
+    /** False after the master refused an unlock on this connection: the export does not permit writes. */
     boolean mayUnlock = true;
 
     /** Whether this connection continues a session of the previous master. */
@@ -100,6 +105,7 @@ public final class Client {
     private boolean registered;
     private boolean awaitsReply;
     private boolean supportedVersion;
+    private boolean readOnly;
     private long session;
     private int requestBytes;
     private int interruptsInFlight;
@@ -136,6 +142,11 @@ public final class Client {
 
     long session() {
         return session;
+    }
+
+    /** Returns whether the session's export is known to be read-only. */
+    boolean isReadOnly() {
+        return readOnly;
     }
 
     boolean isForwarding() {
@@ -182,9 +193,10 @@ public final class Client {
      * Records a message from the master to a connection that has no session yet (matoclserv.c,
      * matoclserv_fuse_register).
      *
+     * @param readOnlySessions the sessions known to be read-only, because a reconnection's reply lacks the flags
      * @return whether it confirms that an existing session has reconnected
      */
-    boolean unregisteredReply(Packet reply) {
+    boolean unregisteredReply(Packet reply, Set<Long> readOnlySessions) {
         awaitsReply &= reply.type() == Packet.NOP;
         if (reply.type() != Messages.REGISTER + 1 || registration.isEmpty()) {
             return false;
@@ -196,15 +208,28 @@ public final class Client {
         if (code == RECONNECT && length > 0 && length != 4 && Messages.u8(reply, length - 1) == Messages.OK) {
             session = Messages.u32(request, REGISTER_CODE_OFFSET + 1);
             supportedVersion = isSupported(Messages.u32(request, REGISTER_CODE_OFFSET + 5));
+            readOnly = readOnlySessions.contains(session);
             registered = true;
             return true;
         }
         if ((code == NEW_SESSION || code == NEW_META_SESSION) && length >= 9) {
             session = Messages.u32(reply, 4); // master version:32 session:32 ...
-            supportedVersion = isSupported(Messages.u32(request, REGISTER_CODE_OFFSET + 1));
+            long version = Messages.u32(request, REGISTER_CODE_OFFSET + 1);
+            supportedVersion = isSupported(version);
+            readOnly = isReadOnlyReply(reply, MooseVersion.ofWire((int) version));
             registered = true;
         }
         return false;
+    }
+
+    /**
+     * Reads the flags in the reply {@code version:32 session:32 metadata id:64 flags:8}. A client chooses the format
+     * with its version, and one that gets an older format counts as read-only.
+     */
+    private static boolean isReadOnlyReply(Packet reply, MooseVersion client) {
+        return client.compareTo(new MooseVersion(3, 0, 11)) < 0
+                || (reply.payload().length > SESSION_FLAGS_OFFSET
+                        && (Messages.u8(reply, SESSION_FLAGS_OFFSET) & MooseConstants.READ_ONLY_SESSION) != 0);
     }
 
     private static boolean isSupported(long wireVersion) {
@@ -302,8 +327,12 @@ public final class Client {
         if (!registered) {
             return now - openedAt >= (awaitsReply ? REPLY_TIMEOUT : TOOL_LIFETIME) && handOver();
         }
+        handoverDueAt = OptionalLong.of(handoverDueAt.orElse(now));
+        // A read-only client can resend any request without harm.
+        if (now - handoverDueAt.getAsLong() >= (readOnly ? TOOL_LIFETIME : FORCED_HANDOVER)) {
+            return handOver();
+        }
         if (phase == Phase.PROXIED) {
-            handoverDueAt = OptionalLong.of(handoverDueAt.orElse(now));
             if (writesSharedFile && now - handoverDueAt.getAsLong() < RequestScheduler.RECONNECT_WINDOW) {
                 return false; // The proxy can delay this client's writes only until its own handover.
             }

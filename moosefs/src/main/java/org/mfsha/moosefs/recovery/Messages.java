@@ -69,8 +69,24 @@ final class Messages {
 
     private Messages() {}
 
-    /** A position in a file: the chunk with this index, counted from 0. */
-    record Slot(long inode, long index) {}
+    /**
+     * A position in a file: the chunk with this index, counted from 0. Comparable, so that a hash table stays fast if a
+     * client chooses positions that collide.
+     */
+    record Slot(long inode, long index) implements Comparable<Slot> {
+        @Override
+        public int compareTo(Slot other) {
+            return inode != other.inode ? Long.compare(inode, other.inode) : Long.compare(index, other.index);
+        }
+    }
+
+    /** Returns whether the proxy interprets requests of this type, and mfsmaster refuses them on a read-only export. */
+    static boolean needsWriteAccess(int type) {
+        return switch (type) {
+            case WRITE_CHUNK, WRITE_CHUNK_END, APPEND_SLICE, TRUNCATE, REPAIR, SNAPSHOT, CREATE -> true;
+            default -> false;
+        };
+    }
 
     /**
      * Returns whether a message from a registered client is a request that gets a reply. Unknown types are assumed to

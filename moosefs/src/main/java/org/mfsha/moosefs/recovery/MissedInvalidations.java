@@ -57,13 +57,13 @@ final class MissedInvalidations {
     /** Returns the invalidations for a session that has just reconnected. */
     List<Packet> of(long session) {
         return chunks.entrySet().stream()
-                .filter(chunk -> inherited.isOpen(session, chunk.getKey().inode()))
+                .filter(chunk -> inherited.mayCache(session, chunk.getKey().inode()))
                 .map(MissedInvalidations::invalidation)
                 .toList();
     }
 
     private boolean hasOtherOpener(long session, Slot slot) {
-        return inherited.openers(slot.inode()).stream().anyMatch(opener -> opener != session);
+        return inherited.readersOf(slot.inode()).anyMatch(opener -> opener != session);
     }
 
     private static Packet invalidation(Map.Entry<Slot, Long> chunk) {

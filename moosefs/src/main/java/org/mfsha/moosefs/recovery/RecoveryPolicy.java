@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,10 +24,16 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * fail. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly one
  * reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
+ * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
+ * {@link #TIMEOUT} and {@link Client#FORCED_HANDOVER}.
+ *
  * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes
  * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
  */
 public final class RecoveryPolicy {
+    /** How long clients are awaited after registration. Exceeds a chunk's repair followed by a lock's timeout. */
+    static final long TIMEOUT = ChunkRepair.TIMEOUT + 2 * ChunkLocks.LOCK_TIMEOUT;
+
     private final InheritedState inherited;
     private final long startedAt;
     private final Sessions sessions;
@@ -41,6 +48,12 @@ public final class RecoveryPolicy {
     private final BufferedWrites bufferedWrites;
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
+    private final Set<Long> readOnlySessions;
+
+    /** The read-only sessions with open files that have not yet reconnected to get their cache invalidations. */
+    private final Set<Long> absentReaders;
+
+    private long deadline;
     private boolean handingOver;
     private long registeredTotal;
     private OptionalLong lastRequestAt = OptionalLong.empty();
@@ -59,6 +72,10 @@ public final class RecoveryPolicy {
         this.startedAt = now;
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
+        this.deadline = now + TIMEOUT;
+        this.readOnlySessions = new HashSet<>(inherited.readOnlySessions());
+        this.absentReaders = new HashSet<>(inherited.readers());
+        absentReaders.retainAll(readOnlySessions);
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.resent = new ResentRequests(inherited.changes(), sessions, now);
@@ -221,7 +238,7 @@ public final class RecoveryPolicy {
         if (client.isRegistered()) {
             client.request(id).filter(Request::isInFlight).ifPresent(request -> forget(request, now));
         } else {
-            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id));
+            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id), readOnlySessions);
         }
     }
 
@@ -230,6 +247,9 @@ public final class RecoveryPolicy {
      */
     public void tick(Registration.Progress progress, long now) {
         scheduler.updateRegistration(progress, now);
+        if (!progress.settled()) {
+            deadline = now + TIMEOUT;
+        }
         if (scheduler.awaitsRegistration()) {
             fullSpeedUntil = now + Attempts.MAX_INTERVAL; // Also while its next attempt is in flight.
         }
@@ -264,14 +284,16 @@ public final class RecoveryPolicy {
         long since = now - suspension.toNanos();
         var step = new Suspension(since, suspendedUntil - since > 0 ? suspendedUntil : since, now);
         suspendedUntil = now;
+        deadline = step.extend(deadline, TIMEOUT);
         sessions.suspended(step);
         bufferedWrites.suspended(step);
         scheduler.overtaken.suspended(step);
     }
 
-    /** Returns whether the master would now reply correctly to every request without the proxy. */
+    /** Returns whether the master would now reply correctly to every request without the proxy, or the time is up. */
     public boolean isRecovered(long now) {
-        return scheduler.registration().settled() && chunkRepair.isEmpty() && !awaitsClients(now);
+        return scheduler.registration().settled()
+                && (now - deadline >= 0 || (chunkRepair.isEmpty() && !awaitsClients(now)));
     }
 
     /**
@@ -294,15 +316,16 @@ public final class RecoveryPolicy {
     }
 
     private boolean isAwaited(long session) {
-        return inherited.sessions().contains(session) || resent.senders().contains(session);
+        return inherited.readers().contains(session) || resent.senders().contains(session);
     }
 
     private Stream<Long> awaitedSessions() {
         // A mount without open files is awaited only once it has reconnected. It may yet resend a removal.
         Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
-        return Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
+        Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
-                .distinct();
+                .filter(session -> !readOnlySessions.contains(session));
+        return Stream.concat(writers, absentReaders.stream()).distinct();
     }
 
     /**
@@ -383,9 +406,17 @@ public final class RecoveryPolicy {
     }
 
     private void onUnregisteredReply(Client client, Packet reply, long now) {
-        boolean reconnected = client.unregisteredReply(reply);
+        boolean reconnected = client.unregisteredReply(reply, readOnlySessions);
         client.endpoint.toClient(reply);
-        registeredTotal += client.isRegistered() ? 1 : 0;
+        if (client.isRegistered()) {
+            registeredTotal++;
+            absentReaders.remove(client.session());
+            if (!client.isReadOnly()) {
+                readOnlySessions.remove(client.session());
+            } else if (readOnlySessions.size() < Sessions.MAX_SESSIONS) {
+                readOnlySessions.add(client.session());
+            }
+        }
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (reconnected || (client.isRegistered() && isAwaited(client.session()))) {
             client.resumed = true;
@@ -405,9 +436,12 @@ public final class RecoveryPolicy {
         lastRequestAt = OptionalLong.of(now);
     }
 
-    /** A malformed request is left to the master, which may be a later version that understands it. */
+    /**
+     * A malformed request is left to the master, which may be a later version that understands it. So is one that the
+     * master will refuse, which must not affect other sessions.
+     */
     private Request interpret(Client client, Packet packet, long now) {
-        if (!Messages.isWellFormed(packet)) {
+        if (!Messages.isWellFormed(packet) || (client.isReadOnly() && Messages.needsWriteAccess(packet.type()))) {
             return Request.opaque(client, packet, now);
         }
         long session = client.session();
@@ -555,7 +589,10 @@ public final class RecoveryPolicy {
      */
     private void unlock(InheritedLocks.Lock lock) {
         clients.stream()
-                .filter(client -> client.isRegistered() && client.mayUnlock && !unlocksInFlight.containsKey(client))
+                .filter(client -> client.isRegistered()
+                        && !client.isReadOnly()
+                        && client.mayUnlock
+                        && !unlocksInFlight.containsKey(client))
                 .findFirst()
                 .ifPresent(client -> {
                     long chunkId = lock.write.chunkId();

@@ -86,8 +86,8 @@ final class RequestScheduler {
     /** Forwards a new request, or delays it if it has to wait. */
     void submit(Request request, long now) {
         if (request.changesData() && !request.client.writesSharedFile) {
-            request.client.writesSharedFile = inherited.openers(Messages.inode(request.packet)).stream()
-                    .anyMatch(opener -> opener != request.session());
+            request.client.writesSharedFile =
+                    inherited.readersOf(Messages.inode(request.packet)).anyMatch(opener -> opener != request.session());
         }
         if (admits(request, now)) {
             forward(request, now);
@@ -204,12 +204,13 @@ final class RequestScheduler {
 
     private boolean hasReconnectingOpener(long inode, long now) {
         reconnectingUntil.values().removeIf(until -> now - until >= 0);
-        return reconnectingUntil.keySet().stream().anyMatch(session -> inherited.isOpen(session, inode));
+        return reconnectingUntil.keySet().stream().anyMatch(session -> inherited.mayCache(session, inode));
     }
 
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
-                || inherited.openers(Messages.inode(request.packet)).stream()
+                || inherited
+                        .readersOf(Messages.inode(request.packet))
                         .allMatch(session -> sessions.isConnected(session) || sessions.hasDeparted(session));
     }
 
@@ -322,7 +323,10 @@ final class RequestScheduler {
         request.forwarded(now);
         request.attempts.forwarded(registration);
         Packet packet = request.packet;
-        request.slot.ifPresent(slot -> locks.forwarded(request, slot));
+        // A read in flight excludes writers, which a read-only session must not be able to do.
+        if (!request.client.isReadOnly()) {
+            request.slot.ifPresent(slot -> locks.forwarded(request, slot));
+        }
         if (request.type == Messages.WRITE_CHUNK) {
             if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
                 packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);

@@ -143,7 +143,7 @@ final class ResentRequests {
     void closed(Client client) {
         connections.remove(client);
         client.requests().stream()
-                .filter(Request::isInFlight)
+                .filter(request -> request.isInFlight() && !client.isReadOnly())
                 .flatMap(request -> effect(request.packet, client.session()).operation().stream())
                 .limit(Math.max(0, MAX_TRACKED - interrupted.size()))
                 .forEach(interrupted::add);
@@ -165,6 +165,9 @@ final class ResentRequests {
 
     /** Handles a session's request. Returns the error reply if it must not reach the master. */
     Optional<Packet> refusal(Client client, Packet request, long now) {
+        if (client.isReadOnly()) {
+            return Optional.empty(); // Its requests change nothing, and must not make those of others fail.
+        }
         long session = client.session();
         Effect effect = effect(request, session);
         int id = Messages.id(request);

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
@@ -78,6 +79,8 @@ public final class InheritedState {
     private final List<OpenWrite> writes;
     private final List<RecentWrite> recentWrites;
     private final Set<Long> sessions;
+    private final Set<Long> readers;
+    private final Set<Long> readOnlySessions;
     private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
     private final RecentChanges changes;
@@ -103,9 +106,50 @@ public final class InheritedState {
         this.changes = changes;
         this.writes = List.copyOf(writes);
         this.sessions = Set.copyOf(sessions);
+        this.readers = this.sessions;
+        this.readOnlySessions = Set.of();
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
+    }
+
+    private InheritedState(InheritedState state, Set<Long> readOnly) {
+        this.sleepingWrites = state.sleepingWrites;
+        this.changes = state.changes;
+        this.writes = state.writes;
+        this.sessions = state.readers.stream()
+                .filter(session -> !readOnly.contains(session))
+                .collect(Collectors.toUnmodifiableSet());
+        this.readers = state.readers;
+        this.readOnlySessions = Set.copyOf(readOnly);
+        this.recentWrites = state.recentWrites;
+        this.openFiles = state.openFiles;
+        this.creations = state.creations;
+    }
+
+    /** Returns a copy in which these sessions only read, so that they own no lock and have no buffered data. */
+    public InheritedState withReadOnlySessions(Set<Long> readOnly) {
+        return new InheritedState(this, readOnly);
+    }
+
+    /** Returns the sessions whose export is known to be read-only, with or without open files. */
+    public Set<Long> readOnlySessions() {
+        return readOnlySessions;
+    }
+
+    /** Like {@link #sessions}, but includes the read-only ones. */
+    public Set<Long> readers() {
+        return readers;
+    }
+
+    /** Returns the sessions that may have cached this file. They include the read-only ones. */
+    public Stream<Long> readersOf(long inode) {
+        return readers.stream().filter(session -> mayCache(session, inode));
+    }
+
+    /** Returns whether the session is one of {@link #readersOf} the file. */
+    public boolean mayCache(long session, long inode) {
+        return readers.contains(session) && openFiles.isOpen(session, inode);
     }
 
     /** Returns, by inode, for how long after the takeover a client may sleep before it retries a failed append. */
@@ -123,14 +167,14 @@ public final class InheritedState {
         return writes;
     }
 
-    /** Returns the sessions that may have files open, except those that have been disconnected for an hour. */
+    /** Returns the writable sessions that may have files open, except those disconnected for an hour. */
     public Set<Long> sessions() {
         return sessions;
     }
 
     /**
-     * Returns the sessions that may have this file open. A mount reports a file as open for some minutes after closing
-     * it.
+     * Returns the writable sessions that may have this file open. A mount reports a file as open for some minutes
+     * after closing it.
      */
     public Set<Long> openers(long inode) {
         return sessions.stream().filter(session -> isOpen(session, inode)).collect(Collectors.toSet());

@@ -168,7 +168,9 @@ final class RecentChangeTracker implements Tracker {
     }
 
     private Set<Long> connectedSince(long seconds, SessionTracker sessions) {
+        Set<Long> readOnly = sessions.readOnly();
         return sessions.existing().stream()
+                .filter(id -> !readOnly.contains(id))
                 .filter(id -> sessions.disconnectedSince(id, lastSeconds).orElse(seconds) >= seconds)
                 .collect(Collectors.toSet());
     }

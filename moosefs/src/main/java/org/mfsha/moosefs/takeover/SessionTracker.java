@@ -15,6 +15,7 @@ import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Tracks the client sessions that are certain to exist at the current changelog position. Not thread-safe.
@@ -45,7 +46,16 @@ final class SessionTracker implements Tracker {
     private static final long MAX_LIST_AGE_SECONDS = 120;
 
     /** @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED} */
-    private record Session(long root, long disconnectedAt) {}
+    private record Session(Export export, long disconnectedAt) {}
+
+    /** What a session has mounted. */
+    private record Export(long root, boolean readOnly) {
+        static final Export UNKNOWN = new Export(UNKNOWN_ROOT, false);
+
+        static Export of(long root, long flags) {
+            return new Export(root, (flags & MooseConstants.READ_ONLY_SESSION) != 0);
+        }
+    }
 
     private final SortedMap<Long, Session> sessions = new TreeMap<>();
     private final boolean logsReconnections;
@@ -69,7 +79,9 @@ final class SessionTracker implements Tracker {
                 checkpoint,
                 "SESS",
                 record -> tracker.put(
-                        record.value("session"), record.value("root inode"), record.value("disconnected")))) {
+                        record.value("session"),
+                        Export.of(record.value("root inode"), record.value("flags")),
+                        record.value("disconnected")))) {
             tracker.sessions.clear();
             tracker.complete = false;
         }
@@ -79,18 +91,18 @@ final class SessionTracker implements Tracker {
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
         switch (entry.operation().onSessions()) {
-            case ADD -> put(entry.numericResult(), root(entry, 1), CONNECTED);
-            case CHANGE -> put(entry.number(0), root(entry, 2), CONNECTED);
-            case CONNECT -> put(entry.number(0), rootOf(entry.number(0)), CONNECTED);
-            case DISCONNECT -> put(entry.number(0), rootOf(entry.number(0)), entry.timestampSeconds());
+            case ADD -> put(entry.numericResult(), export(entry, 1), CONNECTED);
+            case CHANGE -> put(entry.number(0), export(entry, 2), CONNECTED);
+            case CONNECT -> put(entry.number(0), exportOf(entry.number(0)), CONNECTED);
+            case DISCONNECT -> put(entry.number(0), exportOf(entry.number(0)), entry.timestampSeconds());
             case DELETE -> sessions.remove(entry.number(0));
             case NONE, SKIP_ID -> {}
         }
     }
 
-    private void put(long session, long root, long disconnectedAt) {
+    private void put(long session, Export export, long disconnectedAt) {
         if (sessions.size() < MAX_SESSIONS || sessions.containsKey(session)) {
-            sessions.put(session, new Session(root, disconnectedAt));
+            sessions.put(session, new Session(export, disconnectedAt));
         } else {
             complete = false;
             overflowed = true;
@@ -103,11 +115,14 @@ final class SessionTracker implements Tracker {
     }
 
     /**
-     * Returns the session's root inode, the argument after the exports checksum (sessions.c, sessions_create_session
-     * and sessions_chg_session).
+     * Reads the root inode and the flags, which follow the exports checksum (sessions.c, sessions_create_session and
+     * sessions_chg_session).
      */
-    private static long root(ParsedEntry entry, int argument) throws MetadataException {
-        return argument < entry.arguments().size() ? entry.number(argument) : UNKNOWN_ROOT;
+    private static Export export(ParsedEntry entry, int rootArgument) throws MetadataException {
+        int arguments = entry.arguments().size();
+        return Export.of(
+                rootArgument < arguments ? entry.number(rootArgument) : UNKNOWN_ROOT,
+                rootArgument + 1 < arguments ? entry.number(rootArgument + 1) : 0);
     }
 
     @Override
@@ -194,8 +209,17 @@ final class SessionTracker implements Tracker {
         return complete;
     }
 
+    /** Returns the sessions that are known to have a read-only export. */
+    Set<Long> readOnly() {
+        return sessions.keySet().stream().filter(id -> exportOf(id).readOnly).collect(Collectors.toSet());
+    }
+
     private long rootOf(long id) {
+        return exportOf(id).root;
+    }
+
+    private Export exportOf(long id) {
         Session session = sessions.get(id);
-        return session == null ? UNKNOWN_ROOT : session.root;
+        return session == null ? Export.UNKNOWN : session.export;
     }
 }

@@ -52,5 +52,8 @@ public final class MooseConstants {
     /** The number of write workers that counts as many, out of 250 (writedata.c, HEAVYLOAD_WORKERS). */
     public static final int MANY_WRITE_WORKERS = 150;
 
+    /** The flag of a session whose export is read-only (MFSCommunication.h, SESFLAG_READONLY). */
+    public static final int READ_ONLY_SESSION = 1;
+
     private MooseConstants() {}
 }

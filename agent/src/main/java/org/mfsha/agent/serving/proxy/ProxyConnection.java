@@ -60,6 +60,7 @@ final class ProxyConnection implements Client.Endpoint {
     private boolean masterResponded;
     private boolean handedOver;
     private boolean closed;
+    private OptionalLong unreadSince = OptionalLong.empty();
     private OptionalLong failedAt = OptionalLong.empty();
 
     /** One of the two sockets of a proxied connection, with its framing state and output buffer. */
@@ -162,7 +163,10 @@ final class ProxyConnection implements Client.Endpoint {
             if (handedOver && !client.outputEnded) {
                 sockets.makeCloseVisible(client.channel);
             }
+            int unread = client.outbox.readyBytes();
             client.write(master.inputEnded || (handedOver && !client.outbox.isStreaming()));
+            boolean stuck = unread > 0 && client.outbox.readyBytes() == unread;
+            unreadSince = stuck ? OptionalLong.of(unreadSince.orElse(BootClock.nanos())) : OptionalLong.empty();
             if (client.inputEnded && master.inputEnded) {
                 policy.close(state, now);
                 closed = true;
@@ -207,6 +211,14 @@ final class ProxyConnection implements Client.Endpoint {
     /** Returns whether the connection has been half-closed or handed over for longer than {@link #CLOSE_TIMEOUT}. */
     boolean hasCloseTimedOut(long time) {
         return (client.inputEnded || master.inputEnded || handedOver) && time - deadline >= 0;
+    }
+
+    /**
+     * Returns whether the client has accepted no data for {@link #CLOSE_TIMEOUT}. The replies behind that data are not
+     * read either, and requests of other clients may be waiting for them.
+     */
+    boolean hasStoppedReading(long time) {
+        return !closed && unreadSince.isPresent() && time - unreadSince.getAsLong() >= CLOSE_TIMEOUT;
     }
 
     /** Returns whether the upstream connection may still be waiting in mfsmaster's listen backlog. */

@@ -361,6 +361,8 @@ final class ProxyLoop {
                 connection.close(true);
             } else if (connection.hasCloseTimedOut(now)) {
                 connection.close(false);
+            } else if (connection.hasStoppedReading(now)) {
+                evict(connection, "it does not read its replies");
             } else if (!connection.isClosed()) {
                 connecting += connection.isConnecting(now) ? 1 : 0;
             }

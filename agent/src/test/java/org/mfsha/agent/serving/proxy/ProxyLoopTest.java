@@ -129,6 +129,26 @@ final class ProxyLoopTest implements ProxySockets {
     }
 
     @Test
+    void closesConnectionThatNeverReadsSoThatItsUnreadReplyBlocksNoOtherClient() throws Exception {
+        Pair deaf = session();
+        Pair other = session();
+        byte[] read = message(432, 13);
+        assertRelays(deaf.client, deaf.master, read);
+        byte[] truncation = ByteBuffer.allocate(8 + 25)
+                .putInt(464)
+                .putInt(25)
+                .put(read, 8, 8)
+                .putLong(25, (Integer.toUnsignedLong(ByteBuffer.wrap(read).getInt(16)) << 26) + 1)
+                .array();
+        registration = new Progress(1, 1, false, 0, 0, Optional.empty(), true, true, false, false);
+
+        var _ = inBackground(() -> deaf.master.getOutputStream().write(message(429, 40_000_000)));
+
+        assertRelays(other.client, other.master, truncation);
+        assertThat(closedVisibly).containsExactly(deaf.client.getLocalSocketAddress());
+    }
+
+    @Test
     void resetsOnlyTheConnectionThatSentAnOversizedMessage() throws Exception {
         Pair offender = session();
         Pair other = session();
@@ -337,8 +357,15 @@ final class ProxyLoopTest implements ProxySockets {
         assertRelays(
                 pair.client,
                 pair.master,
-                ByteBuffer.allocate(81).putInt(400).putInt(73).put(72, (byte) 2).array());
-        assertRelays(pair.master, pair.client, message(401, 45));
+                ByteBuffer.allocate(81)
+                        .putInt(400)
+                        .putInt(73)
+                        .put(72, (byte) 2)
+                        .putInt(73, 0x043b04)
+                        .array());
+        byte[] reply = message(401, 45);
+        reply[8 + 16] = 0; // The flags of a writable session.
+        assertRelays(pair.master, pair.client, reply);
         return pair;
     }
 

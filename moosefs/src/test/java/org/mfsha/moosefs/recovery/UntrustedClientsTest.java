@@ -1,0 +1,140 @@
+package org.mfsha.moosefs.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.moosefs.recovery.ClientPackets.other;
+import static org.mfsha.moosefs.recovery.ClientPackets.read;
+import static org.mfsha.moosefs.recovery.ClientPackets.reserve;
+import static org.mfsha.moosefs.recovery.ClientPackets.write;
+import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
+import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.wire.Packet;
+
+/** Tests that no client delays others beyond what its export permits, or keeps a recovery from ending. */
+final class UntrustedClientsTest {
+    private static final int FILE = 5;
+    private static final long WRITER = 1;
+    private static final long READER = 2;
+
+    private static Scenario withBothOpeners(OpenWrite... writes) {
+        return new Scenario(
+                Scenario.inherited(Map.of((long) FILE, Set.of(WRITER, READER)), Map.of(), writes)
+                        .withReadOnlySessions(Set.of(READER)),
+                true,
+                Duration.ofMillis(600));
+    }
+
+    @Test
+    void unansweredRequestsOfAReadOnlySessionDelayNoWrite() {
+        Scenario scenario = withBothOpeners();
+        Mount reader = scenario.reconnect(READER);
+        reader.assertForwarded(read(1, FILE));
+        reader.assertForwarded(write(2, FILE));
+        reader.assertForwarded(writeEnd(3, FILE, 70));
+
+        scenario.reconnect(WRITER).assertForwarded(write(1, FILE));
+    }
+
+    @Test
+    void creationThatTheMasterWillRefuseDoesNotMakeAResentRemovalFail() {
+        var removals = Map.of(new RecentChanges.Name(1, "file"), OptionalLong.empty());
+        var changes =
+                new RecentChanges(Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L));
+        var inherited =
+                new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
+        var scenario = new Scenario(inherited.withReadOnlySessions(Set.of(READER)), true, Duration.ofMillis(600));
+        scenario.reconnect(READER).assertForwarded(ClientPackets.create(1, "file"));
+        Mount writer = scenario.reconnect(WRITER);
+
+        writer.clientSends(ClientPackets.onName(420, 1, "file"));
+
+        writer.assertClientReceived(ClientPackets.status(420, 1, 3)); // ENOENT, and not EIO
+    }
+
+    /** A client can choose an old format of the reply, whose flags are elsewhere. */
+    @ParameterizedTest
+    @CsvSource({"0x043b04, 1, true", "0x043b04, 0, false", "0x010600, 0, true"})
+    void newSessionIsReadOnlyAccordingToItsFlagsAlsoAfterAReconnection(int version, byte flags, boolean readOnly) {
+        Scenario scenario = withBothOpeners();
+        Mount first = scenario.new Mount();
+        first.assertForwarded(new Packet(
+                400,
+                ByteBuffer.allocate(77).put(64, (byte) 2).putInt(65, version).array()));
+        first.assertDelivered(new Packet(
+                401, ByteBuffer.allocate(57).putInt(4, 9).put(16, flags).array()));
+
+        assertThat(first.client.isReadOnly()).isEqualTo(readOnly);
+        assertThat(scenario.reconnect(9).client.isReadOnly()).isEqualTo(readOnly);
+    }
+
+    @Test
+    void absentReadOnlySessionDelaysNoAppendAndOwnsNoLock() {
+        Scenario scenario = withBothOpeners(Scenario.openWrite(70, FILE, false));
+        Mount writer = scenario.reconnect(WRITER);
+        writer.clientSends(write(2, FILE));
+        writer.assertMasterReceived(write(2, FILE, Messages.CONTINUE_OPERATION));
+
+        Scenario appending = withBothOpeners();
+        Mount appender = appending.reconnect(WRITER);
+        appending.advance(1_000);
+        appender.assertForwarded(reserve(1, FILE));
+        assertThat(appending.policy.appendRisks(appending.now).files()).isEmpty();
+    }
+
+    @Test
+    void readOnlySessionIsAwaitedOnlyOnce() {
+        Scenario scenario = withBothOpeners();
+        scenario.reconnect(WRITER);
+        scenario.registration(FINISHED);
+        scenario.advance(2_000);
+        assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
+
+        scenario.reconnect(READER);
+
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
+
+    @Test
+    void recoveryEndsAlthoughAWriterKeepsReconnecting() {
+        Scenario scenario = withBothOpeners();
+        scenario.registration(FINISHED);
+        long start = scenario.now;
+
+        do {
+            scenario.reconnect(WRITER);
+            scenario.advance(300);
+        } while (!scenario.policy.isRecovered(scenario.now) && scenario.now - start < 2 * RecoveryPolicy.TIMEOUT);
+
+        assertThat(Duration.ofNanos(scenario.now - start)).isBetween(Duration.ofMinutes(10), Duration.ofMinutes(11));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 720", "2, 10"})
+    void handoverEndsAlthoughAClientAlwaysHasARequestInFlight(long session, long seconds) throws Exception {
+        Scenario scenario = withBothOpeners();
+        Mount mount = scenario.reconnect(session);
+        mount.assertForwarded(other(408, 1));
+        scenario.policy.startHandover();
+
+        for (int second = 0; second <= seconds; second++) {
+            assertThat(mount.handedOver).isFalse();
+            scenario.policy.onLongRequest(mount.client, 408, 1, scenario.now);
+            scenario.advance(1_000);
+        }
+
+        assertThat(mount.handedOver).isTrue();
+    }
+}
