@@ -1,9 +1,14 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "skip-entry",
@@ -15,19 +20,60 @@ import picocli.CommandLine.Parameters;
                             + "recovers automatically from the leader's next metadata checkpoint, which mfsha "
                             + "requests immediately (MooseFS 3 writes checkpoints only on the hour). `mfsha status` "
                             + "shows the version of the entry, and the mfsmaster log in DATA_PATH/run contains its "
-                            + "text. Later entries that depend on it may have to be skipped too.",
+                            + "text. Later entries may have to be skipped too; see --all.",
                     ""
         })
-final class SkipEntryCommand extends SimpleCommand<Api.SkipEntry> {
+final class SkipEntryCommand implements Callable<Integer> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration LOAD_TIMEOUT = Duration.ofHours(6);
+
+    /** If a skipped entry has created a file, all later creations fail, and skipping them would lose the rest. */
+    private static final int MAX_SKIPPED = 100;
+
+    @Mixin
+    private AgentOptions agent;
+
     @Parameters(index = "0", paramLabel = "VERSION", description = "version of the changelog entry to skip")
     private long version;
 
-    SkipEntryCommand() {
-        super(Api.SKIP_ENTRY, Duration.ofSeconds(30));
-    }
+    @Option(
+            names = "--all",
+            description = "also show and skip the later entries that fail, until the standby has loaded; stops after "
+                    + MAX_SKIPPED + " entries")
+    private boolean all;
+
+    @Spec
+    private CommandSpec spec;
 
     @Override
-    Api.SkipEntry request() {
-        return new Api.SkipEntry(version);
+    public Integer call() throws CommandException {
+        print(agent.request(Api.SKIP_ENTRY, new Api.SkipEntry(version), TIMEOUT));
+        if (all) {
+            print("Skipped " + (1 + skipLaterEntries()) + " in total.");
+        }
+        return ExitStatus.OK;
+    }
+
+    /** Returns the number of skipped entries. */
+    private int skipLaterEntries() throws CommandException {
+        long deadline = System.nanoTime() + LOAD_TIMEOUT.toNanos();
+        for (int skipped = 0; skipped < MAX_SKIPPED - 1 && System.nanoTime() - deadline < 0; ) {
+            Api.SkipState state = agent.request(Api.SKIP_NEXT_ENTRY, Api.EMPTY, TIMEOUT);
+            if (state.skipped().isPresent()) {
+                print(state.skipped().get());
+                skipped++;
+            } else if (!state.loading()) {
+                return skipped;
+            }
+        }
+        throw new CommandException(
+                ExitStatus.FAILED,
+                "the standby has not loaded yet: check in `mfsha status` what it waits for, and run this command again"
+                        + " if you also accept the loss of the next entry");
+    }
+
+    private void print(String line) {
+        spec.commandLine().getOut().println(line);
+        spec.commandLine().getOut().flush();
     }
 }

@@ -19,6 +19,7 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 
 /**
  * Runs {@code mfsmaster restore}, in which an unmodified mfsmaster loads a checkpoint, replays the changelog, saves the
@@ -133,6 +134,7 @@ public final class OfflineRestore {
             throw new IOException("mfsmaster restore failed (exit status " + restore.exitValue() + "): " + cause());
         }
         watch.check();
+        CheckpointRepair.apply(directory.resolve(RESULT_FILE));
         return directory.resolve(RESULT_FILE);
     }
 

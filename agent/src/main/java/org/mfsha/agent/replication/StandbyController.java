@@ -38,6 +38,7 @@ import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.core.replica.Step;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
  * Implements the standby role by executing the steps that the core's {@link ReplicaCoordinator} chooses: builds
@@ -499,8 +500,9 @@ final class StandbyController {
      * Records the changelog entry, if any, that made the standby's mfsmaster exit, and returns whether there is one.
      */
     boolean recordRejectedEntry(Standby standby) {
-        standby.master().rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
-        return standby.master().rejectedEntry().isPresent();
+        Optional<RejectedEntry> rejected = standby.rejectedEntry();
+        rejected.ifPresent(store.rejectedEntries()::rejected);
+        return rejected.isPresent();
     }
 
     /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */

@@ -268,7 +268,9 @@ final class Candidate implements LocalNode {
         operations.add(Api.ROLLBACK_PREVIEW, (_, _) -> replica.rollback().preview());
         operations.add(Api.ROLLBACK, (request, _) -> replica.rollback().start(request));
         operations.add(Api.ROLLBACK_STATE, (_, _) -> replica.rollback().state());
-        operations.add(Api.SKIP_ENTRY, new SkipEntryOperation(replica.rejectedEntries()));
+        var skip = new SkipEntryOperation(replica.rejectedEntries());
+        operations.add(Api.SKIP_ENTRY, skip);
+        operations.add(Api.SKIP_NEXT_ENTRY, skip::skipNext);
     }
 
     private String applyConfig(boolean dryRun) throws OperationException {

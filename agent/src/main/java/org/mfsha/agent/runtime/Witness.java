@@ -65,6 +65,7 @@ final class Witness implements LocalNode {
         operations.add(Api.NEW_CLUSTER_PREVIEW, refusal("a witness has no metadata: run this command on a candidate"));
         operations.add(Api.NEW_CLUSTER, refusal("a witness has no metadata"));
         operations.add(Api.SKIP_ENTRY, refusal("a witness has no changelog"));
+        operations.add(Api.SKIP_NEXT_ENTRY, refusal("a witness has no changelog"));
         operations.add(Api.REINIT, refusal("a witness has no replica: run this command on a standby"));
         operations.add(Api.ROLLBACK_STATE, refusal("a witness has no archive: run this command on the leader"));
     }

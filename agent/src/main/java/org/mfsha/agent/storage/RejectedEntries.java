@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.RejectedEntry;
@@ -22,7 +24,6 @@ public final class RejectedEntries {
     private final Path file;
     private volatile List<RejectedEntry> skipped = List.of();
     private volatile Optional<RejectedEntry> blocking = Optional.empty();
-    private volatile long unloadableVersion;
     private volatile long lastRejectedVersion;
 
     /** @throws IOException if the file exists and is corrupt */
@@ -47,6 +48,8 @@ public final class RejectedEntries {
     public synchronized void rejected(RejectedEntry entry) {
         blocking = Optional.of(entry);
         lastRejectedVersion = entry.version();
+        notifyAll();
+        LOG.log(Level.WARNING, "{0}", entry.describe());
         if (entry.hadNoEffect()) {
             try {
                 skip(entry.version());
@@ -60,19 +63,23 @@ public final class RejectedEntries {
         }
     }
 
-    /** Records that mfsmaster cannot load the checkpoint with this version because of its contents. */
-    public void unloadable(long version) {
-        unloadableVersion = version;
-    }
-
     /**
      * Clears the recorded failures. Called when a standby has been built, or when there is a new leader, whose history
      * may differ.
      */
     public synchronized void clear() {
         blocking = Optional.empty();
-        unloadableVersion = 0;
         lastRejectedVersion = 0;
+        notifyAll();
+    }
+
+    /** Returns the {@link #blocking} entry. Waits for one until the timeout, but only while {@link #isUnresolved}. */
+    public synchronized Optional<RejectedEntry> awaitBlocking(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (blocking.isEmpty() && isUnresolved() && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return blocking;
     }
 
     /** Returns the most recently rejected entry, unless it has been skipped or is no longer needed. */
@@ -80,9 +87,14 @@ public final class RejectedEntries {
         return blocking;
     }
 
+    /** Returns whether an entry was rejected, and neither a standby has been built nor a new leader found since. */
+    public boolean isUnresolved() {
+        return lastRejectedVersion != 0;
+    }
+
     /** Returns the lowest checkpoint version that avoids the recorded failures, or 1 if there are none. */
     public long minCheckpointVersion() {
-        return Math.max(unloadableVersion, blocking.map(RejectedEntry::version).orElse(0L)) + 1;
+        return blocking.map(RejectedEntry::version).orElse(0L) + 1;
     }
 
     /**

@@ -21,6 +21,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 
 /**
@@ -75,6 +76,7 @@ public final class ReplicaDirStore {
      */
     public Copy assembleForRestore(ReplicaDirSource source, Path target, OptionalLong untilVersion) throws IOException {
         ReplicaDir copy = ReplicaDirAssembler.assemble(source, target, untilVersion);
+        CheckpointRepair.apply(copy.checkpoint());
         ReplayFilter filter = ReplayFilter.from(MetadataFile.open(copy.checkpoint()), rejectedEntries()::isSkipped);
         filter.applyTo(copy.changelog(), _ -> {});
         return new Copy(copy, filter);

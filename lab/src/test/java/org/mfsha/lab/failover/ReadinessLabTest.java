@@ -133,9 +133,10 @@ final class ReadinessLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void operatorSkipsAnEntryThatNoCandidateCanReplay() throws Exception {
+    void operatorSkipsTheEntriesThatNoCandidateCanReplay() throws Exception {
         cluster.stopAgent(standby);
         writeUnreplayableEntry("skips");
+        writeUnreplayableEntry("again");
         Files.createFile(cluster.lab().mount("client1").resolve("after-the-entry"));
         cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
 
@@ -150,7 +151,10 @@ final class ReadinessLabTest extends SharedClusterTests {
                 .orElseThrow()
                 .notReadyReason();
         String version = reason.replaceAll(".*changelog entry ([0-9]+) .*", "$1");
-        assertThat(cluster.mfsha(leader, "skip-entry", version).exit()).isZero();
+        assertThat(reason).contains("client 10.77.0.71 or 10.77.0.72");
+        Commands.Result skipped = cluster.mfsha(leader, "skip-entry", version, "--all");
+        assertThat(skipped.output()).contains("entry " + version + " (SETSCLASS", "Skipped 2 in total");
+        assertThat(skipped.exit()).isZero();
 
         cluster.awaitLeaderAbove(epoch);
         assertThat(cluster.lab().mount("client2").resolve("after-the-entry")).exists();

@@ -3,6 +3,7 @@ package org.mfsha.moosefs.files;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -138,6 +139,13 @@ public record MetadataFile(Path path, String format, long version, long metadata
     /** Opens an unbuffered stream over a section's content. The caller should read it in blocks and must close it. */
     public InputStream open(Section section) throws IOException {
         return SectionStream.open(path, section.offset(), section.lengthBytes());
+    }
+
+    /** Copies the bytes from the offset {@code from} up to, but not including, {@code until}. */
+    public void copy(long from, long until, OutputStream out) throws IOException {
+        try (InputStream in = SectionStream.open(path, from, until - from)) {
+            in.transferTo(out);
+        }
     }
 
     private Section section(ByteBuffer header, long offset) throws MetadataException {

@@ -77,13 +77,13 @@ final class ClientLayouts {
     }
 
     private static boolean rangeLock(Fields in) throws IOException {
-        long inode = in.key("inode", 4);
+        in.key("inode", 4); // A client can lock inode 0.
         in.key("owner", 8);
-        in.key("session", 4);
-        in.number("pid", 4);
+        long session = in.key("session", 4);
+        in.notReproduced("pid", 4); // That of the owner's first lock, which may be invalid and masked.
         in.number("start", 8);
         in.number("end", 8);
         in.number("kind", 1);
-        return inode != 0;
+        return session != 0;
     }
 }

@@ -71,20 +71,21 @@ final class ChunkLockTracker implements Tracker {
     private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, WriteEnd> ends = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
-    private final OpenInodes openInodes = new OpenInodes();
+    private final OpenInodes openInodes;
 
     /** The length that the last entry set, or 0. The end of a write logs LENGTH directly before UNLOCK. */
     private long lastLength;
 
     private long lastLengthInode;
 
-    private boolean openFilesComplete = true;
-    private volatile boolean tooManyOpenFiles;
+    private boolean sawUnknownEntry;
 
     /** Represents the locks that were dropped because of {@link #MAX_LOCKS}, until the last of them expires. */
     private volatile Optional<ChunkLock> untracked = Optional.empty();
 
-    private ChunkLockTracker() {}
+    private ChunkLockTracker(OpenInodes openInodes) {
+        this.openInodes = openInodes;
+    }
 
     /**
      * Creates a tracker with the locks and open files of a checkpoint. Reads the sections CHNK and OPEN once.
@@ -96,13 +97,7 @@ final class ChunkLockTracker implements Tracker {
     static ChunkLockTracker from(
             MetadataFile checkpoint, long nowSeconds, TolerantReader reader, ChunkOperationTracker operations)
             throws IOException {
-        ChunkLockTracker tracker = new ChunkLockTracker();
-        boolean openFilesRead = reader.read(
-                checkpoint, "OPEN", record -> tracker.open(record.value("session"), record.value("open inode")));
-        if (!openFilesRead) {
-            tracker.openFilesComplete = false;
-            tracker.openInodes.clear();
-        }
+        var tracker = new ChunkLockTracker(OpenInodes.from(checkpoint, reader));
         boolean chunksRead = reader.read(checkpoint, "CHNK", record -> {
             long lockedUntil = record.value("locked until");
             boolean locked = lockedUntil >= nowSeconds && lockedUntil < nowSeconds + FAR_FUTURE_SECONDS;
@@ -145,7 +140,7 @@ final class ChunkLockTracker implements Tracker {
             case NONE, ADD, SKIP_IDS, DETACH, SET_VERSION, CHUNKSERVER -> {}
         }
         switch (entry.operation().onOpenFiles()) {
-            case OPEN -> open(entry.number(0), entry.number(1));
+            case OPEN -> openInodes.open(entry.number(0), entry.number(1));
             case CLOSE -> openInodes.close(entry.number(0), entry.number(1));
             case CLOSE_ALL -> openInodes.removeSession(entry.number(0));
             case NONE, FLOCK, POSIX_LOCK -> {}
@@ -158,7 +153,7 @@ final class ChunkLockTracker implements Tracker {
     public void acceptUnknown(ChangelogEntry entry) {
         locks.replaceAll((_, lock) -> withCause(ChunkLock.Cause.UNKNOWN, lock));
         unlockedAtSeconds.clear();
-        openFilesComplete = false;
+        sawUnknownEntry = true;
     }
 
     private void remove(long chunkId) {
@@ -263,7 +258,7 @@ final class ChunkLockTracker implements Tracker {
 
     /** Returns whether all open files are tracked, so that {@link #sessionsHolding} is exact. */
     boolean hasAllOpenFiles() {
-        return openFilesComplete;
+        return openInodes.isComplete() && !sawUnknownEntry;
     }
 
     /** Returns the number of sessions that are known to have the inode open. */
@@ -273,19 +268,12 @@ final class ChunkLockTracker implements Tracker {
 
     /** Returns whether an open file was omitted because of the memory limit. Thread-safe. */
     boolean hasTooManyOpenFiles() {
-        return tooManyOpenFiles;
+        return openInodes.hasOverflowed();
     }
 
     /** Returns whether a lock that was dropped because of the memory limit may still exist. Thread-safe. */
     boolean hasTooManyLocks() {
         return untracked.isPresent();
-    }
-
-    private void open(long session, long inode) {
-        if (!openInodes.open(session, inode)) {
-            openFilesComplete = false;
-            tooManyOpenFiles = true;
-        }
     }
 
     private void lock(ParsedEntry entry, ChunkLock.Cause cause) throws MetadataException {

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Finds the closed sessions that exist on only one of the leader and a replica.
  *
  * <p>A checkpoint omits a closed session, although the session is deleted only up to 120 s later, and closing is not
- * logged (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2). If a takeover occurs in between, a master
- * built from that checkpoint lacks the session and its open files, whereas any other master keeps them for
- * SESSION_SUSTAIN_TIME.
+ * logged (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2). A master that was built from that
+ * checkpoint lacks the session, or has the placeholder that {@link CheckpointRepair} has added for it.
  */
 public final class ClosedSessions {
     private static final int MAX_SESSIONS = 4 * SessionTracker.MAX_SESSIONS;
@@ -37,7 +37,16 @@ public final class ClosedSessions {
         withOpenFilesOnReplica.removeAll(onLeader);
         onLeader.removeAll(onReplica);
         onLeader.addAll(withOpenFilesOnReplica);
+        readable = readable && collectPlaceholders(leader, onLeader) && collectPlaceholders(replica, onLeader);
         return readable ? onLeader : Set.of();
+    }
+
+    private static boolean collectPlaceholders(MetadataFile file, Set<Long> sessions) throws IOException {
+        return new TolerantReader().read(file, "SESS", record -> {
+            if (record.value("peer") == 0 && record.value("flags") == MooseConstants.READ_ONLY_SESSION) {
+                sessions.add(record.value("session"));
+            }
+        });
     }
 
     private static boolean collect(MetadataFile file, String section, Set<Long> sessions) throws IOException {

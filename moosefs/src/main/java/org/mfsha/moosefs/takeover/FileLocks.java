@@ -35,7 +35,13 @@ final class FileLocks {
         POSIXLOCK
     }
 
-    record Owner(long session, long id) {}
+    /** Comparable, so that a hash table stays fast if a client chooses ids that collide. */
+    record Owner(long session, long id) implements Comparable<Owner> {
+        @Override
+        public int compareTo(Owner other) {
+            return session != other.session ? Long.compare(session, other.session) : Long.compare(id, other.id);
+        }
+    }
 
     /** A lock on the bytes from {@code start} up to, but not including, {@code end}. */
     record Lock(Owner owner, boolean exclusive, long start, long end, long pid) {
@@ -61,8 +67,10 @@ final class FileLocks {
     /** More flocks than this on one file are kept in a sorted set, which shrinks again, unlike a hash set. */
     private static final int FEW_FLOCKS = 16;
 
-    private static final Comparator<Lock> BY_OWNER = Comparator.comparing(
-            Lock::owner, Comparator.comparingLong(Owner::session).thenComparingLong(Owner::id));
+    private static final Comparator<Lock> BY_OWNER = Comparator.comparing(Lock::owner);
+
+    /** The ranges of one owner do not overlap. */
+    private static final Comparator<Lock> BY_OWNER_AND_START = BY_OWNER.thenComparingLong(Lock::start);
 
     private final Kind kind;
     private final Map<Long, Collection<Lock>> replayed = new HashMap<>();
@@ -176,7 +184,7 @@ final class FileLocks {
                 result.add(lock.within(change.end, lock.end));
             }
         }
-        if (!unlock && Long.compareUnsigned(change.start, change.end) < 0) {
+        if (!unlock) {
             addMerged(result, change);
         }
         return result;
@@ -203,7 +211,7 @@ final class FileLocks {
     void release(long session, long inode) {
         Predicate<Lock> kept = lock -> lock.owner.session != session;
         for (Map<Long, Collection<Lock>> table : List.of(replayed, granted)) {
-            if (table.containsKey(inode)) {
+            if (!table.getOrDefault(inode, List.of()).stream().allMatch(kept)) {
                 put(table, inode, table.get(inode).stream().filter(kept).toList());
             }
         }
@@ -231,9 +239,10 @@ final class FileLocks {
         Collection<Lock> present = replayed.getOrDefault(inode, List.of());
         Collection<Lock> leaderLocks = granted.get(inode);
         if (leaderLocks != null
+                && leaderLocks.size() == present.size()
                 && (kind == Kind.FLOCK
                         ? owners(leaderLocks).equals(owners(present))
-                        : Set.copyOf(leaderLocks).equals(Set.copyOf(present)))) {
+                        : inOrder(leaderLocks).equals(inOrder(present)))) {
             size -= requireNonNull(granted.remove(inode)).size();
         }
         if (kind == Kind.POSIXLOCK && present.size() > MAX_LOCKS_PER_FILE && !overflowed) {
@@ -256,6 +265,10 @@ final class FileLocks {
     /** Returns whether the lock limit has been exceeded, so that only files with masked entries are still tracked. */
     boolean hasOverflowed() {
         return overflowed;
+    }
+
+    private static List<Lock> inOrder(Collection<Lock> locks) {
+        return locks.stream().sorted(BY_OWNER_AND_START).toList();
     }
 
     private static Set<Owner> owners(Collection<Lock> locks) {

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.takeover;
 
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -110,18 +109,18 @@ public final class IssuedIds {
             long start = section.offset();
             switch (section.name()) {
                 case "NODE", "SESS" -> {
-                    copy(source, copied, start, out);
+                    source.copy(copied, start, out);
                     long session = Math.max(1, (nextSession + MountTracker.RESERVED_IDS) % MountTracker.END_OF_IDS);
                     out.writeInt((int) (section.name().equals("NODE") ? lastInode : session));
                     copied = start + Integer.BYTES;
                 }
                 case "CHNK" -> {
-                    copy(source, copied, start, out);
+                    source.copy(copied, start, out);
                     out.writeLong(ChunkIdTracker.afterGap(nextChunk, nowSeconds));
                     copied = start + Long.BYTES;
                 }
                 case "FREE" -> {
-                    copy(source, copied, start - Long.BYTES, out); // The section's length precedes its content.
+                    source.copy(copied, start - Long.BYTES, out); // The section's length precedes its content.
                     long count = lastInode - inodes;
                     out.writeLong(Integer.BYTES + count * Long.BYTES);
                     out.writeInt((int) count);
@@ -136,12 +135,6 @@ public final class IssuedIds {
                 }
             }
         }
-        copy(source, copied, source.sizeBytes(), out);
-    }
-
-    private static void copy(MetadataFile source, long from, long until, DataOutputStream out) throws IOException {
-        try (InputStream in = source.open(new Section("", 0, from, until - from))) {
-            in.transferTo(out);
-        }
+        source.copy(copied, source.sizeBytes(), out);
     }
 }

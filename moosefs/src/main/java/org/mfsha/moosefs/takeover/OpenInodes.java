@@ -1,9 +1,13 @@
 package org.mfsha.moosefs.takeover;
 
+import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.layout.Hash;
 
 /**
  * Records which files each session has open. It mirrors the master's table (openfiles.c), which may hold millions of
@@ -27,8 +31,13 @@ final class OpenInodes {
     /** Keeps a small table from being resized at every change. */
     private static final int SPARE_SLOTS = 4;
 
+    /** A client can report any numbers as open, and must not be able to choose ones that collide. */
+    private static final long SEED = new SecureRandom().nextLong();
+
     private final Map<Long, Session> sessions = new HashMap<>();
     private long sizeBytes;
+    private boolean complete = true;
+    private volatile boolean overflowed;
 
     /**
      * Hash tables of inodes with linear probing, each created at its first use. There is no inode 0: it marks a free
@@ -44,12 +53,43 @@ final class OpenInodes {
         }
     }
 
+    /** Reads the section OPEN of a checkpoint. The result is empty and incomplete if its layout is unknown. */
+    static OpenInodes from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
+        var open = new OpenInodes();
+        if (!reader.read(
+                checkpoint, "OPEN", record -> open.open(record.value("session"), record.value("open inode")))) {
+            open.sessions.clear();
+            open.sizeBytes = 0;
+            open.complete = false;
+        }
+        return open;
+    }
+
+    /** Returns false if an open file may be missing. */
+    boolean isComplete() {
+        return complete;
+    }
+
+    /** Returns whether a file was omitted because of a memory limit. Thread-safe. */
+    boolean hasOverflowed() {
+        return overflowed;
+    }
+
     /**
      * Records that a session has opened an inode.
      *
      * @return false if the pair was not recorded because a memory limit has been reached
      */
     boolean open(long session, long inode) {
+        boolean recorded = add(session, inode);
+        if (!recorded) {
+            complete = false;
+            overflowed = true;
+        }
+        return recorded;
+    }
+
+    private boolean add(long session, long inode) {
         Session files = sessions.get(session);
         if (files == null) {
             if (sessions.size() >= SessionTracker.MAX_SESSIONS || sizeBytes >= MAX_BYTES) {
@@ -106,11 +146,6 @@ final class OpenInodes {
                 sizeBytes -= table == null ? 0 : tableBytes(table.length);
             }
         }
-    }
-
-    void clear() {
-        sessions.clear();
-        sizeBytes = 0;
     }
 
     int sessionsHolding(long inode) {
@@ -198,6 +233,6 @@ final class OpenInodes {
 
     /** Returns 32 bits. */
     private static long hash(int inode) {
-        return (inode * 0x9E37_79B9_7F4A_7C15L) >>> Integer.SIZE; // Fibonacci hashing: 2^64 / golden ratio
+        return Hash.mix(inode ^ SEED) >>> Integer.SIZE;
     }
 }

@@ -24,6 +24,11 @@ public record RejectedEntry(long version, String head, String reason) {
         return head.endsWith("|UNLOCK") && reason.startsWith("error: 13 ");
     }
 
+    /** Returns a copy whose reason also names the client that has caused the entry. */
+    public RejectedEntry causedBy(String client) {
+        return new RejectedEntry(version, head, reason + "; client " + client);
+    }
+
     /** Returns a one-line description for status output and logs. */
     public String describe() {
         String operation = head.substring(head.indexOf('|') + 1);

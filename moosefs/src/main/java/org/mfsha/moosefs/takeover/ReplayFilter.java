@@ -28,8 +28,12 @@ import org.mfsha.moosefs.takeover.FileLocks.Owner;
  * <ul>
  *   <li>File locks that conflict with the replayed state; see {@link FileLocks}. {@link #corrections} grants them at a
  *       takeover.
- *   <li>The disconnection and deletion of a session that the checkpoint lacks: a closed session is not saved, although
- *       it is deleted only up to 120 s later (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2).
+ *   <li>POSIX locks whose range is empty or reversed, which corrupt mfsmaster's list of ranges (posixlocks.c).
+ *   <li>The opening of a file that the session has open, and the closing of one that it has not. A client causes them
+ *       by listing an inode twice (openfiles.c, of_sync).
+ *   <li>The changes of a session that the checkpoint lacks: a closed session is not saved, although it can be resumed
+ *       for up to 120 s (sessions.c, sessions_store and sessions_check, 3.0.117 to 4.59.2).
+ *   <li>An extended attribute without a name, which MooseFS 3 accepts from a client (filesystem.c, fs_mr_setxattr).
  *   <li>The end of a write to a chunk that only a lost master knew; see {@link ChunkIdTracker}.
  *   <li>Entries that the caller has selected to be skipped.
  * </ul>
@@ -48,26 +52,37 @@ public final class ReplayFilter {
     private static final int SAVED_EXCLUSIVE_POSIX_LOCK = 2;
 
     private final SessionTracker sessions;
+    private final OpenInodes openFiles;
     private final Predicate<ChangelogEntry> skipped;
     private FileLocks flocks = new FileLocks(Kind.FLOCK);
     private FileLocks posixLocks = new FileLocks(Kind.POSIXLOCK);
     private SkippedChunks chunks = new SkippedChunks();
     private boolean tracksLocks = true;
+    private boolean tracksOpenFiles = true;
+    private boolean maskedInvalidLock;
     private volatile boolean complete = true;
 
-    private ReplayFilter(SessionTracker sessions, Predicate<ChangelogEntry> skipped) {
+    private ReplayFilter(SessionTracker sessions, OpenInodes openFiles, Predicate<ChangelogEntry> skipped) {
         this.sessions = sessions;
+        this.openFiles = openFiles;
         this.skipped = skipped;
     }
 
     /**
-     * Creates a filter from a checkpoint. Reads the sections SESS, FLCK and PLCK.
+     * Creates a filter from a checkpoint. Reads the sections SESS, OPEN, FLCK and PLCK.
      *
+     * @param checkpoint a file that has passed {@link CheckpointRepair}
      * @param skipped selects further entries to mask
      */
     public static ReplayFilter from(MetadataFile checkpoint, Predicate<ChangelogEntry> skipped) throws IOException {
+        return from(checkpoint, OpenInodes.from(checkpoint, new TolerantReader()), skipped);
+    }
+
+    /** @param openFiles those of the checkpoint, which the filter updates from now on */
+    static ReplayFilter from(MetadataFile checkpoint, OpenInodes openFiles, Predicate<ChangelogEntry> skipped)
+            throws IOException {
         var reader = new TolerantReader();
-        var filter = new ReplayFilter(SessionTracker.from(checkpoint, reader), skipped);
+        var filter = new ReplayFilter(SessionTracker.from(checkpoint, reader), openFiles, skipped);
         if (!reader.read(checkpoint, "FLCK", filter::loadFlock)
                 || !reader.read(checkpoint, "PLCK", filter::loadPosixLock)) {
             filter.stopTrackingLocks();
@@ -115,10 +130,13 @@ public final class ReplayFilter {
         try {
             return accept(operation.onSessions(), line)
                     && accept(operation.onOpenFiles(), line)
-                    && accept(operation.onChunks(), line);
+                    && accept(operation.onChunks(), line)
+                    && (operation != ChangelogOperation.SETXATTR
+                            || ParsedEntry.parse(line).arguments().indexOf("") != 1);
         } catch (MetadataException | NumberFormatException _) {
             // A later MooseFS may use another format, which mfsmaster itself understands.
             sessions.acceptUnknown(line);
+            tracksOpenFiles = false;
             stopTrackingLocks();
             return true;
         }
@@ -126,8 +144,8 @@ public final class ReplayFilter {
 
     private boolean accept(OnSessions effect, ChangelogEntry line) throws MetadataException {
         switch (effect) {
-            case ADD, CHANGE, CONNECT -> sessions.accept(ParsedEntry.parse(line));
-            case DISCONNECT, DELETE -> {
+            case ADD -> sessions.accept(ParsedEntry.parse(line));
+            case CHANGE, CONNECT, DISCONNECT, DELETE -> {
                 ParsedEntry entry = ParsedEntry.parse(line);
                 if (sessions.isAbsent(entry.number(0))) {
                     return false;
@@ -144,17 +162,31 @@ public final class ReplayFilter {
             case FLOCK, POSIX_LOCK -> {
                 return !tracksLocks || acceptLock(ParsedEntry.parse(line));
             }
+            case OPEN -> {
+                ParsedEntry acquire = ParsedEntry.parse(line);
+                if (tracksOpenFiles && openFiles.isOpen(acquire.number(0), acquire.number(1))) {
+                    return false;
+                }
+                openFiles.open(acquire.number(0), acquire.number(1));
+            }
             case CLOSE -> {
                 ParsedEntry release = ParsedEntry.parse(line);
+                if (tracksOpenFiles
+                        && openFiles.isComplete()
+                        && !openFiles.isOpen(release.number(0), release.number(1))) {
+                    return false;
+                }
+                openFiles.close(release.number(0), release.number(1));
                 flocks.release(release.number(0), release.number(1));
                 posixLocks.release(release.number(0), release.number(1));
             }
             case CLOSE_ALL -> {
                 long session = ParsedEntry.parse(line).number(0);
+                openFiles.removeSession(session);
                 flocks.release(session);
                 posixLocks.release(session);
             }
-            case NONE, OPEN -> {}
+            case NONE -> {}
         }
         return true;
     }
@@ -199,6 +231,10 @@ public final class ReplayFilter {
                 posix ? Long.parseUnsignedLong(arguments.get(4)) : 0,
                 posix ? Long.parseUnsignedLong(arguments.get(5)) : FileLocks.END_OF_FILE,
                 posix ? entry.number(6) : 0);
+        if (Long.compareUnsigned(lock.start(), lock.end()) >= 0) {
+            maskedInvalidLock = true;
+            return false;
+        }
         boolean replays = (posix ? posixLocks : flocks)
                 .change(entry.number(0), lock, arguments.get(3).equals("U"));
         limitMemory();
@@ -247,8 +283,9 @@ public final class ReplayFilter {
         return complete;
     }
 
-    /** Stops masking locks and sessions, because this filter has seen entries that mfsmaster will never get. */
+    /** Stops masking by state, because this filter has seen entries that mfsmaster will never get. */
     public void invalidate() {
+        tracksOpenFiles = false;
         stopTrackingLocks();
         sessions.invalidate();
         chunks = new SkippedChunks();
@@ -265,9 +302,9 @@ public final class ReplayFilter {
         return closesFiles ? line : line.asNoOp();
     }
 
-    /** Returns whether the replaying mfsmaster lacks a lock that the leader has granted. */
+    /** Returns whether the replaying mfsmaster may lack a lock that the leader has granted. */
     public boolean lacksLocks() {
-        return !corrections(1, 0).isEmpty();
+        return maskedInvalidLock || !corrections(1, 0).isEmpty();
     }
 
     /** Receives each entry as mfsmaster will replay it. */

@@ -7,8 +7,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -53,6 +55,8 @@ public final class TakeoverEntries implements AutoCloseable {
      * 4.59.2). The default of 30 takes 131 s, and this time covers 370.
      */
     private static final long ABANDONED_AFTER_SECONDS = 3_600;
+
+    private static final int MAX_NAMED_CLIENTS = 8;
 
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
@@ -123,6 +127,45 @@ public final class TakeoverEntries implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             versions.close();
             throw e;
+        }
+    }
+
+    /**
+     * Creates the filter for the same changelog, before the first entry is accepted. The two share the table of open
+     * files, because the heap has no room for a second one. Both apply each entry to it, with the same result.
+     */
+    public ReplayFilter newFilter(MetadataFile checkpoint, Predicate<ChangelogEntry> skipped) throws IOException {
+        return ReplayFilter.from(checkpoint, locks.openInodes(), skipped);
+    }
+
+    /**
+     * Returns the address of the client that has caused a recent entry. Most entries do not name their session, and
+     * the result then lists the clients that can write.
+     */
+    public String clientOf(ChangelogEntry line) {
+        OptionalLong session = sessionOf(line);
+        Map<Long, String> hosts = mounts.hosts();
+        if (session.isPresent()) {
+            return hosts.getOrDefault(session.getAsLong(), "session " + session.getAsLong());
+        }
+        hosts.keySet().removeAll(sessions.readOnly());
+        List<String> writers = hosts.values().stream().distinct().sorted().toList();
+        int named = Math.min(writers.size(), MAX_NAMED_CLIENTS);
+        return writers.isEmpty()
+                ? "unknown"
+                : String.join(" or ", writers.subList(0, named)) + (named < writers.size() ? " or another" : "");
+    }
+
+    private static OptionalLong sessionOf(ChangelogEntry line) {
+        try {
+            ParsedEntry entry = ParsedEntry.parse(line);
+            return switch (entry.operation().onOpenFiles()) {
+                case OPEN, CLOSE, CLOSE_ALL -> OptionalLong.of(entry.number(0));
+                case FLOCK, POSIX_LOCK -> OptionalLong.of(entry.number(1));
+                case NONE -> OptionalLong.empty();
+            };
+        } catch (MetadataException _) {
+            return OptionalLong.empty(); // An entry of a later MooseFS.
         }
     }
 
@@ -339,12 +382,13 @@ public final class TakeoverEntries implements AutoCloseable {
                                 < ABANDONED_AFTER_SECONDS)
                 .collect(Collectors.toUnmodifiableSet());
         return new InheritedState(
-                writes,
-                recent,
-                awaited,
-                exact ? open::isOpen : (_, _) -> true,
-                creations.inodes(sessions),
-                changes.changes(sessions),
-                locks.sleepingWrites(lastSeconds));
+                        writes,
+                        recent,
+                        awaited,
+                        exact ? open::isOpen : (_, _) -> true,
+                        creations.inodes(sessions),
+                        changes.changes(sessions),
+                        locks.sleepingWrites(lastSeconds))
+                .withReadOnlySessions(sessions.readOnly());
     }
 }

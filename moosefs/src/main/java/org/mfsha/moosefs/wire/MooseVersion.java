@@ -65,7 +65,7 @@ public record MooseVersion(int major, int middle, int minor) implements Comparab
     }
 
     /** Returns the 32-bit form used by the Community Edition. */
-    int toWire() {
+    public int toWire() {
         return (major << 16) | (middle << 8) | ((major >= 2 ? minor << 1 : minor) & 0xff);
     }
 

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -34,7 +35,16 @@ class HeapBudgetTest {
         for (int inode = 1; inode <= OPEN_FILES; inode++) {
             open.putInt(1 + (inode - 1) / (OPEN_FILES / MOUNTS)).putInt(inode);
         }
-        Path checkpoint = TestMetadataFiles.write(directory.resolve("saved"), 1, 1, Map.of("OPEN 1.0", open.array()));
+        Path checkpoint = TestMetadataFiles.write(
+                directory.resolve("saved"),
+                1,
+                1,
+                Map.of(
+                        "SESS 1.5",
+                        TestMetadataFiles.sessions(
+                                IntStream.rangeClosed(1, MOUNTS).toArray()),
+                        "OPEN 1.0",
+                        open.array()));
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
         Pattern.compile("-Xmx\\w+|-Xmn\\w+|-XX:\\+Use\\w+|-XX:Tiered\\S+")
                 .matcher(Files.readString(Path.of(System.getProperty("mfsha.root"), "bin/mfsha")))
@@ -76,7 +86,9 @@ class HeapBudgetTest {
         }
 
         private static Replica filled(MetadataFile checkpoint) throws IOException {
-            var replica = new Replica(TakeoverEntries.from(checkpoint, NOW), ReplayFilter.from(checkpoint, _ -> false));
+            assertThat(CheckpointRepair.apply(checkpoint.path())).isEmpty();
+            TakeoverEntries entries = TakeoverEntries.from(checkpoint, NOW);
+            var replica = new Replica(entries, entries.newFilter(checkpoint, _ -> false));
             assertThat(replica.inherited().openers(OPEN_FILES)).containsExactly((long) MOUNTS);
             assertThat(replica.entries.exceededLimits()).isEmpty();
             replica.fill();

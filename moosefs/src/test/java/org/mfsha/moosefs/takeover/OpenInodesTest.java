@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class OpenInodesTest {
@@ -50,5 +52,19 @@ class OpenInodesTest {
         }
 
         assertThat(inodes.sizeBytes()).isBetween(1L, 2_000L);
+    }
+
+    /** Numbers that collide end up in adjacent slots, and each insertion then has to pass all of them. */
+    @Test
+    void numbersThatCollideUnderAHashWithoutASeedAreSpreadAmongTheOthers() {
+        LongPredicate collides = inode -> (inode * 0x9E37_79B9_7F4A_7C15L) >>> 56 == 0; // Fibonacci hashing
+        var inodes = new OpenInodes();
+        LongStream.iterate(1, inode -> inode + 1).filter(collides).limit(2_000).forEach(inode -> inodes.open(1, inode));
+        LongStream.rangeClosed(1, 2_000).forEach(inode -> inodes.open(1, inode));
+
+        var slots = new StringBuilder();
+        inodes.forEach(inode -> slots.append(collides.test(inode) ? 'x' : '-'));
+
+        assertThat(slots).doesNotContain("x".repeat(50));
     }
 }

@@ -44,7 +44,13 @@ final class ReplayFilterTest {
                 directory.resolve("metadata.mfs.back"),
                 version,
                 1,
-                Map.of("SESS 1.5", TestMetadataFiles.sessions(1, 2), "FLCK 1.0", flocks));
+                Map.of(
+                        "SESS 1.5",
+                        TestMetadataFiles.sessions(1, 2),
+                        "OPEN 1.0",
+                        TestMetadataFiles.openFiles(1, 9),
+                        "FLCK 1.0",
+                        flocks));
         filter = ReplayFilter.from(
                 MetadataFile.open(checkpoint), entry -> entry.text().contains("POISON"));
     }
@@ -67,6 +73,36 @@ final class ReplayFilterTest {
     }
 
     @Test
+    void masksRepeatedOpeningAndClosingOfAFile() {
+        assertThat(masked("ACQUIRE(1,9)", "ACQUIRE(2,9)", "ACQUIRE(2,5)", "RELEASE(1,9)", "RELEASE(2,5)"))
+                .containsExactly("ACQUIRE(1,9)");
+        assertThat(masked("RELEASE(1,9)", "ACQUIRE(1,9)", "ACQUIRE(2,9)"))
+                .containsExactly("RELEASE(1,9)", "ACQUIRE(2,9)");
+    }
+
+    @Test
+    void masksEntriesOfAResumedSessionThatWasNotSaved() {
+        String[] entries = {"SESCONNECTED(3)", "SESCHANGED(3,#7,1,0)", "SESDISCONNECTED(3)"};
+
+        assertThat(masked(entries)).containsExactly(entries);
+    }
+
+    @Test
+    void masksExtendedAttributeWithoutAName() {
+        assertThat(masked("SETXATTR(9,,a,0)", "SETXATTR(9,a,,0)")).containsExactly("SETXATTR(9,,a,0)");
+    }
+
+    @Test
+    void masksPosixLocksWithAnEmptyOrReversedRange() {
+        String[] entries = {"POSIXLOCK(9,1,7,W,5,5,3)", "POSIXLOCK(9,1,7,U,50,20,3)"};
+        assertThat(masked("POSIXLOCK(9,1,7,W,0,100,3)")).isEmpty();
+        assertThat(filter.lacksLocks()).isFalse();
+
+        assertThat(masked(entries)).containsExactly(entries);
+        assertThat(filter.lacksLocks()).isTrue();
+    }
+
+    @Test
     void masksUnlockOfSkippedChunkUntilChunkserverReportsIt() {
         assertThat(Stream.of(
                                 "CHUNKADD(100,1,9)",
@@ -83,6 +119,7 @@ final class ReplayFilterTest {
     @Test
     void passesLocksThatDoNotConflict() {
         assertThat(masked(
+                        "ACQUIRE(1,5)",
                         "FLOCK(5,1,1,R)",
                         "FLOCK(5,2,1,R)",
                         "FLOCK(5,1,1,U)",

@@ -1,11 +1,15 @@
 package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.storage.RejectedEntries;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /** Implements {@code mfsha skip-entry}. */
 public record SkipEntryOperation(RejectedEntries rejected) implements Operation<Api.SkipEntry, String> {
@@ -17,5 +21,20 @@ public record SkipEntryOperation(RejectedEntries rejected) implements Operation<
         } catch (IOException e) {
             throw new OperationException("nothing was skipped: " + e.getMessage());
         }
+    }
+
+    /** Skips the entry that blocks the standby. Waits for up to five seconds for one while the standby loads. */
+    public Api.SkipState skipNext(Api.Empty request, Caller caller) throws OperationException {
+        Optional<RejectedEntry> entry;
+        try {
+            entry = rejected.awaitBlocking(Duration.ofSeconds(5));
+        } catch (InterruptedException _) {
+            throw CoreClient.interrupted();
+        }
+        return new Api.SkipState(
+                entry.isPresent()
+                        ? Optional.of(run(new Api.SkipEntry(entry.get().version()), caller))
+                        : Optional.empty(),
+                rejected.isUnresolved());
     }
 }

@@ -29,6 +29,7 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 import org.mfsha.moosefs.takeover.IssuedIds;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 
@@ -174,6 +175,7 @@ public final class Restorer {
             if (!slices.isEmpty()) {
                 createWorkFile(workDir.resolve(ReplicaDir.CHANGELOG_NAME), out -> copy(slices, out));
             }
+            CheckpointRepair.apply(workDir.resolve(ReplicaDir.CHECKPOINT_NAME));
             ReplayFilter.from(
                             MetadataFile.open(workDir.resolve(ReplicaDir.CHECKPOINT_NAME)),
                             line -> skipped.contains(line.version()))

@@ -31,6 +31,7 @@ import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 import org.mfsha.moosefs.takeover.ClosedSessions;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
@@ -132,10 +133,12 @@ public final class Verifier {
                     "downloading the checkpoint from " + target.leader(),
                     saved.sizeBytes(),
                     () -> FileReadTracker.directorySize(fetched));
-            MetadataFile leader = fetch(
+            MetadataFile downloaded = fetch(
                     target,
                     () -> CheckpointDownload.checkpointInto(
                             fetched, target.master(), DOWNLOAD_STEP_TIMEOUT, downloadLimit));
+            boolean hadInvalidLocks = CheckpointRepair.apply(downloaded.path()).contains("PLCK");
+            MetadataFile leader = MetadataFile.open(downloaded.path());
             checkVersion(target, leader.version(), currentTarget); // The leader may have saved again in the meantime.
             ReplicaDirStore.Copy copy = store.assembleForRestore(
                     ReplicaDirSource.scan(target.replicaDir()),
@@ -148,9 +151,8 @@ public final class Verifier {
             progress.start("comparing the checkpoints", FileReadTracker.byThisProcess(List.of(leader.path())));
             ComparisonResult comparison =
                     MetadataComparison.of(leader, rebuilt, ClosedSessions.findUnmatched(leader, rebuilt));
-            if (copy.filter().lacksLocks()) {
-                comparison =
-                        comparison.without(LOCK_SECTIONS, "the standby receives some locks only during a takeover");
+            if (copy.filter().lacksLocks() || hadInvalidLocks) {
+                comparison = comparison.without(LOCK_SECTIONS, "the standby lacks some of the locks");
             }
             keep = !comparison.isEqual();
             return keep ? different(target, comparison, workDir, startNanos) : equal(target, comparison, startNanos);

@@ -51,6 +51,8 @@ public final class Api {
     public static final OperationType<Empty, String> FINISH_KEY_ROTATION = ofText("finish-key-rotation", Empty.class);
     public static final OperationType<Apply, String> APPLY = ofText("apply", Apply.class);
     public static final OperationType<SkipEntry, String> SKIP_ENTRY = ofText("skip-entry", SkipEntry.class);
+    public static final OperationType<Empty, SkipState> SKIP_NEXT_ENTRY =
+            ofRecord("skip-next-entry", Empty.class, SkipState.class);
     public static final OperationType<Reinit, String> REINIT = ofText("reinit", Reinit.class);
     public static final OperationType<Empty, RollbackPreview> ROLLBACK_PREVIEW =
             ofRecord("rollback-preview", Empty.class, RollbackPreview.class);
@@ -137,6 +139,14 @@ public final class Api {
 
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}
+
+    /**
+     * The result of a request to skip whichever entry blocks the standby now.
+     *
+     * @param skipped a description of that entry; empty if there is none
+     * @param loading whether the standby has yet to replay the entries after the last skipped one
+     */
+    public record SkipState(Optional<String> skipped, boolean loading) {}
 
     /**
      * Requests that the standby's replica be replaced with the leader's metadata.

@@ -32,10 +32,12 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 import org.mfsha.moosefs.takeover.ChunkOperationCheck;
 import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.MetadataSource;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 
@@ -103,6 +105,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
             LongConsumer replayedBytes)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
+        Set<String> repaired = CheckpointRepair.apply(replica.checkpoint());
+        if (!repaired.isEmpty()) {
+            LOG.log(Level.INFO, "corrected the records of clients in the sections {0} of the checkpoint", repaired);
+        }
         MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
         TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
         ChangelogFile changelog = null;
@@ -110,7 +116,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         GuardedMaster master = null;
         boolean loaded = false;
         try {
-            ReplayFilter filter = ReplayFilter.from(checkpoint, store.rejectedEntries()::isSkipped);
+            ReplayFilter filter = lines.newFilter(checkpoint, store.rejectedEntries()::isSkipped);
             filter.applyTo(replica.changelog(), lines::accept);
             store.chownToMaster(replica.directory());
             changelog = ChangelogFile.open(replica.changelog(), replica.checkpointVersion());
@@ -123,7 +129,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 while (!gate.poll(pid)) {
                     emergencySaves.check();
                     replayedBytes.accept(gate.passedBytes());
-                    failIfExits(gate, master, replica, store.rejectedEntries());
+                    failIfExits(gate, master, changelog, lines, store.rejectedEntries());
                 }
                 emergencySaves.check();
             }
@@ -161,7 +167,8 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     }
 
     /** Waits for one poll interval, and fails if mfsmaster has exited by then. */
-    private static void failIfExits(Gate gate, GuardedMaster master, ReplicaDir replica, RejectedEntries failures)
+    private static void failIfExits(
+            Gate gate, GuardedMaster master, ChangelogFile changelog, TakeoverEntries lines, RejectedEntries failures)
             throws IOException, InterruptedException {
         String cause;
         try {
@@ -176,15 +183,34 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                     + " AppArmor or SELinux policy denies this, and that a wrapper "
                     + "in MASTER_PROGRAM keeps all descriptors open");
         }
-        master.rejectedEntry().ifPresent(failures::rejected);
-        // The checkpoint was saved while a closed session still held a lock (flocklocks.c, flock_load; posixlocks.c).
-        if (cause.contains("lock on closed file")) {
-            failures.unloadable(replica.checkpointVersion());
-        }
+        rejectedEntry(master, changelog, lines).ifPresent(failures::rejected);
         String message = "mfsmaster could not load the replica: " + cause;
         throw cause.contains("(signal 9)") && master.rejectedEntry().isEmpty()
                 ? new LoadKilledException(message)
                 : new IOException(message);
+    }
+
+    /** Returns the entry, with its client, at which mfsmaster has exited; empty if it has rejected none. */
+    public synchronized Optional<RejectedEntry> rejectedEntry() {
+        return rejectedEntry(master, changelog, takeoverEntries);
+    }
+
+    private static Optional<RejectedEntry> rejectedEntry(
+            GuardedMaster master, ChangelogFile changelog, TakeoverEntries lines) {
+        return master.rejectedEntry().map(rejected -> {
+            if (rejected.version() < changelog.firstVersion() || rejected.version() >= changelog.nextVersion()) {
+                return rejected;
+            }
+            try {
+                return changelog.read(rejected.version(), 1).stream()
+                        .findFirst()
+                        .map(line -> rejected.causedBy(lines.clientOf(line)))
+                        .orElse(rejected);
+            } catch (IOException e) {
+                LOG.log(Level.WARNING, "could not read the rejected changelog entry: {0}", e.getMessage());
+                return rejected;
+            }
+        });
     }
 
     @Override
