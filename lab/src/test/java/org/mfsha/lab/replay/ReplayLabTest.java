@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.RequiresLab;
 import picocli.CommandLine;
 
-/** Runs one short round of {@code make replay}. */
+/** Runs one short round of {@code make replay} in each mode. */
 @RequiresLab
 @Timeout(180)
 final class ReplayLabTest {
@@ -18,6 +18,17 @@ final class ReplayLabTest {
 
         int status = new CommandLine(new Replay())
                 .execute("--seed", "1", "--operations", "1500", "--output", output.toString());
+
+        assertThat(status).as("see %s", output.resolve("summary.json")).isZero();
+    }
+
+    @Test
+    @Timeout(420)
+    void untrustedSessionsStopNeitherTheStandbyNorTheRecoveryNorAnotherMount() {
+        Path output = Path.of(System.getProperty("mfsha.root"), "build", "replay-raw-test");
+
+        int status = new CommandLine(new Replay())
+                .execute("--raw", "--seed", "1", "--operations", "3000", "--output", output.toString());
 
         assertThat(status).as("see %s", output.resolve("summary.json")).isZero();
     }
