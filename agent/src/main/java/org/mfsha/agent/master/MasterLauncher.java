@@ -36,6 +36,7 @@ import org.mfsha.moosefs.config.MetaloggerListenHost;
 import org.mfsha.moosefs.config.StartupTimer;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -92,6 +93,8 @@ public final class MasterLauncher {
     private final Map<StartupTimer, Path> endedOverrides = new ConcurrentHashMap<>();
     private volatile MasterConfigFile latestConfigured = MasterConfigFile.parse("");
     private volatile String version = "";
+    private final Map<Path, String> versionsByReplica = new ConcurrentHashMap<>();
+    private final MetadataFormats formats = new MetadataFormats();
 
     /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
     public interface Kernel {
@@ -188,10 +191,16 @@ public final class MasterLauncher {
     }
 
     /**
-     * Returns the version reported by the most recently started mfsmaster, or an empty string if none has been started.
+     * Returns the release of the mfsmaster that has loaded a replica. Without such a replica, returns that of the most
+     * recently started mfsmaster, or empty if none has been started. Does not block.
      */
-    public String version() {
-        return version;
+    public Optional<MasterRelease> runningRelease(Optional<Path> replicaDir) {
+        return formats.releaseOf(replicaDir.map(versionsByReplica::get).orElse(version));
+    }
+
+    /** Returns the release of the installed mfsmaster binary, or empty if the binary cannot be run. */
+    public Optional<MasterRelease> installedRelease() {
+        return formats.releaseOf(installedVersion());
     }
 
     /**
@@ -203,6 +212,14 @@ public final class MasterLauncher {
         } catch (IOException _) {
             return ""; // The package is being installed or removed. An attempt to start mfsmaster reports the error.
         }
+    }
+
+    /** Determines the metadata format of the {@link #installedRelease}, by running it briefly. Not reentrant. */
+    public void examineFormat() throws IOException, InterruptedException {
+        // A verification may be using the configuration and the log of a restore in the run directory.
+        Path logs = Files.createDirectories(runDirectory.resolve("format-log"));
+        formats.examine(
+                program, offlineRestore(logs, OfflineRestore.RestorePriority.URGENT), runDirectory.resolve("format"));
     }
 
     /**
@@ -226,7 +243,9 @@ public final class MasterLauncher {
         files.deleteStaleFiles(requireNonNull(replicaDir.toAbsolutePath().getParent()));
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
+        versionsByReplica.keySet().removeIf(Files::notExists);
         version = program.version();
+        versionsByReplica.put(replicaDir, version);
         try {
             charts.installInto(replicaDir, ownership());
         } catch (IOException e) {
@@ -314,12 +333,12 @@ public final class MasterLauncher {
 
     /** Returns an {@link OfflineRestore} with the given priority. */
     public OfflineRestore offlineRestore(OfflineRestore.RestorePriority priority) throws IOException {
+        return offlineRestore(runDirectory, priority);
+    }
+
+    private OfflineRestore offlineRestore(Path logs, OfflineRestore.RestorePriority priority) throws IOException {
         return new OfflineRestore(
-                config.master().program(),
-                configStore.masterCfg(configStore.current()),
-                ownership(),
-                runDirectory,
-                priority);
+                config.master().program(), configStore.masterCfg(configStore.current()), ownership(), logs, priority);
     }
 
     /**

@@ -1,27 +1,25 @@
 package org.mfsha.agent.master;
 
 import java.util.Optional;
-import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
- * Checks whether this node's mfsmaster version is compatible with the leader's. An older mfsmaster cannot read the
- * metadata that the leader saves ("metadata in file have been stored by newer version of MFS", metadata.c), nor all of
- * the leader's changelog entries. A newer mfsmaster reads everything that an older one wrote, so the standbys are
- * upgraded first. A version is empty if it is unknown.
+ * Decides whether this node's mfsmaster may follow the leader's, and take over from it. A newer mfsmaster always may.
+ * An older one needs two kinds of evidence: it {@linkplain MasterRelease#canLoadMetadataOf has the same metadata
+ * format}, and it has rejected none of the leader's changelog entries. mfsmaster exits at an entry that it does not
+ * understand (restore.c, restore_line, 4.59.2), so it cannot serve without having replayed them all. A release is empty
+ * if it is unknown.
  *
- * @param installed the version of the installed binary
- * @param running the version of the standby's process; empty if no standby is running
- * @param leader the version of the leader's mfsmaster
+ * @param installed the release of the installed binary
+ * @param running the release of the standby's process; empty if no standby is running
+ * @param leader the release of the leader's mfsmaster
+ * @param rejected whether the most recent standby has rejected an entry or a checkpoint
  */
 public record MasterVersions(
-        Optional<MooseVersion> installed, Optional<MooseVersion> running, Optional<MooseVersion> leader) {
-
-    /** Parses the three versions from the output of {@code mfsmaster -v}. */
-    public static MasterVersions parse(String installed, String running, Optional<String> leader) {
-        return new MasterVersions(
-                MooseVersion.parse(installed), MooseVersion.parse(running), leader.flatMap(MooseVersion::parse));
-    }
-
+        Optional<MasterRelease> installed,
+        Optional<MasterRelease> running,
+        Optional<MasterRelease> leader,
+        boolean rejected) {
     /** Returns an explanation if the installed binary is too old to start a standby. */
     public Optional<String> installedTooOldReason() {
         return tooOldReason("the installed mfsmaster ", installed);
@@ -36,13 +34,21 @@ public record MasterVersions(
     public boolean isReplaced() {
         return running.isPresent()
                 && installed.isPresent()
-                && !installed.equals(running)
+                && !installed.get().version().equals(running.get().version())
                 && installedTooOldReason().isEmpty();
     }
 
-    private Optional<String> tooOldReason(String subject, Optional<MooseVersion> local) {
-        return local.flatMap(version -> leader.filter(newer -> version.compareTo(newer) < 0)
-                .map(newer -> subject + version + " is older than the leader's " + newer + "; install MooseFS " + newer
-                        + " on that node"));
+    private Optional<String> tooOldReason(String subject, Optional<MasterRelease> release) {
+        if (release.isEmpty() || leader.isEmpty()) {
+            return Optional.empty();
+        }
+        MasterRelease local = release.get();
+        MasterRelease newer = leader.get();
+        if (local.version().compareTo(newer.version()) >= 0 || (local.canLoadMetadataOf(newer) && !rejected)) {
+            return Optional.empty();
+        }
+        return Optional.of(subject + local.version() + " is older than the leader's " + newer.version() + ", and "
+                + (rejected ? "has rejected its changes" : "is not known to read its metadata")
+                + "; install MooseFS " + newer.version() + " on that node");
     }
 }

@@ -73,7 +73,13 @@ final class AgentReplicaInputs implements ReplicaInputs {
         return standby.age().compareTo(maxAge) > 0
                 || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
                 || standby.isSuperseded()
-                || builder.versions(shared.leaderMasterVersion()).isReplaced();
+                || builder.versions(shared).isReplaced();
+    }
+
+    @Override
+    public boolean needsInstalledMaster() {
+        return builder.runningTooOldReason(shared).isPresent()
+                && builder.versions(shared).isReplaced();
     }
 
     @Override

@@ -17,6 +17,7 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.OfflineRestore;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
@@ -30,6 +31,7 @@ import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.Route;
 
 /**
@@ -70,18 +72,29 @@ final class ReplicaBuilder {
         return progress.format();
     }
 
-    /**
-     * Returns the MooseFS version of the most recently started mfsmaster, or an empty string if none has been started.
-     */
-    String masterVersion() {
-        return launcher.version();
+    /** Returns the release of the mfsmaster that runs in this state; see {@link MasterLauncher#runningRelease}. */
+    Optional<MasterRelease> runningRelease(ReplicaState state) {
+        return launcher.runningRelease(state.ifHot()
+                .map(standby -> standby.replica().directory())
+                .or(() -> state.ifServing().map(ActiveMaster::directory)));
     }
 
-    /**
-     * Returns the MooseFS versions, where known, of this node's installed and running mfsmaster and of the leader's.
-     */
-    MasterVersions versions(Optional<String> leaderVersion) {
-        return MasterVersions.parse(launcher.installedVersion(), launcher.version(), leaderVersion);
+    /** Compares this node's installed and running mfsmaster with the leader's. May run the installed binary. */
+    MasterVersions versions(SharedState shared) {
+        return versions(shared, launcher.installedRelease());
+    }
+
+    /** Returns why the running standby's mfsmaster must not take over from the leader's. Does not block. */
+    Optional<String> runningTooOldReason(SharedState shared) {
+        return versions(shared, Optional.empty()).runningTooOldReason();
+    }
+
+    private MasterVersions versions(SharedState shared, Optional<MasterRelease> installed) {
+        return new MasterVersions(
+                installed,
+                runningRelease(shared.state),
+                shared.leaderMasterVersion().flatMap(MasterRelease::parse),
+                store.rejectedEntries().preferredCheckpointVersion() > 1);
     }
 
     /**

@@ -32,7 +32,6 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.MasterVersions;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.AckSubscription;
@@ -59,7 +58,9 @@ import org.mfsha.core.replica.Step;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
  * Owns a candidate's metadata: creates the components that manage it, reports its state, and handles the replication
@@ -121,7 +122,7 @@ public final class ReplicaController
         this.readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
             Reason.TAKEOVER_FAILED.addTo(found, leader().blocker());
-            Reason.MOOSEFS_OUTDATED.addTo(found, outdatedMasterReason());
+            Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(shared));
             Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
             return found;
         });
@@ -210,18 +211,6 @@ public final class ReplicaController
     }
 
     /**
-     * Returns a reason not to take over if this node's mfsmaster is older than the leader's. An older mfsmaster may not
-     * understand the data that a newer one wrote, or the messages of newer clients and chunkservers.
-     */
-    private Optional<String> outdatedMasterReason() {
-        String running = builder.masterVersion();
-        Optional<String> leaderVersion = shared.leaderMasterVersion();
-        return leaderVersion.filter(running::equals).isPresent()
-                ? Optional.empty() // Fast path for the usual case; this is called many times per second.
-                : MasterVersions.parse("", running, leaderVersion).runningTooOldReason();
-    }
-
-    /**
      * Scans the data on disk and starts building a replica from it. Returns when the scan is complete. The node must
      * not vote before then, because other nodes would assume that it has no data.
      *
@@ -251,6 +240,7 @@ public final class ReplicaController
             throw new IOException("interrupted while scanning the replicas on disk", e);
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
+        new FormatExaminer(launcher, cluster).start();
         new SessionListPoller(config).start("session-list", shared, cluster);
         new RealSizeRefresher(shared, cluster, launcher.saveRequest(), unmanagedMaster)
                 .start("real-sizes", shared, cluster);
@@ -326,8 +316,11 @@ public final class ReplicaController
     }
 
     private String describeBuild() {
-        return store.rejectedEntries()
-                        .blocking()
+        // A newer mfsmaster can probably replay an entry that an older one has rejected, so it must not be skipped.
+        boolean tooOld = builder.runningTooOldReason(shared).isPresent();
+        return (tooOld
+                                ? Optional.<RejectedEntry>empty()
+                                : store.rejectedEntries().blocking())
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
                 + (shared.state instanceof ReplicaState.Receiving
@@ -431,9 +424,9 @@ public final class ReplicaController
         }
     }
 
-    /** Returns the MooseFS version of this node's mfsmaster, or an empty string if none has been started. */
+    /** Returns the {@link MasterRelease#text} of this node's mfsmaster, or an empty string if none has been started. */
     public String masterVersion() {
-        return builder.masterVersion();
+        return builder.runningRelease(shared.state).map(MasterRelease::text).orElse("");
     }
 
     /** Returns whether this node has no data that could become the cluster's metadata. */

@@ -350,7 +350,7 @@ final class StandbyController {
     }
 
     private void startBuild(Step.BuildReplica step) {
-        Optional<String> reason = builder.versions(shared.leaderMasterVersion()).installedTooOldReason();
+        Optional<String> reason = builder.versions(shared).installedTooOldReason();
         if (reason.isPresent()) {
             shared.notReadyReason =
                     reason.get(); // mfsmaster would exit every time it tried to load the leader's checkpoint.
@@ -455,7 +455,7 @@ final class StandbyController {
     private void onBuildFailed(long buildId, String description, Throwable failure) throws IOException {
         if (buildExecutor.finish(buildId, false)) {
             String reason = Failures.message(failure);
-            if (failure instanceof LoadKilledException) {
+            if (failure instanceof LoadKilledException || isMasterTooOld()) {
                 coordinator.onBuildKilled();
             } else {
                 coordinator.onBuildFailed(buildSource);
@@ -491,9 +491,14 @@ final class StandbyController {
         if (shared.state.ifFollowing().equals(Optional.of(log)) && !closed) {
             boolean rejected = log instanceof Standby standby && recordRejectedEntry(standby);
             stopFollowing(reason);
-            coordinator.onStandbyFailed(filesFailed || rejected);
+            coordinator.onStandbyFailed(filesFailed || (rejected && !isMasterTooOld()));
             reconcile();
         }
+    }
+
+    /** If so, its failure is no evidence against the files, which remain the second copy of the leader's changes. */
+    private boolean isMasterTooOld() {
+        return builder.runningTooOldReason(shared).isPresent();
     }
 
     /**

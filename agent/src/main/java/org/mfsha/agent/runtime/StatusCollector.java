@@ -38,6 +38,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
@@ -249,6 +250,8 @@ final class StatusCollector {
                     Optional.empty(),
                     Optional.empty(),
                     List.of(),
+                    Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
         }
         LastSeen entry = lastSeen.get();
@@ -291,7 +294,9 @@ final class StatusCollector {
                 ageMillis,
                 skewMillis,
                 reachable ? health.degradationsOf(node.name()) : List.of(),
-                Optional.of(status.notReadyId()).filter(id -> reachable && !hot && !isLeader && !id.isEmpty()));
+                Optional.of(status.notReadyId()).filter(id -> reachable && !hot && !isLeader && !id.isEmpty()),
+                MasterRelease.parse(status.masterVersion()).flatMap(MasterRelease::format),
+                peers.of(new NodeId(node.name())).map(LastSeen::settingsMatch));
     }
 
     private Optional<Position> leaderPosition(PeerStatus local) {

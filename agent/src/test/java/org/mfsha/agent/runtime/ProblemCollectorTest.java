@@ -261,6 +261,8 @@ final class ProblemCollectorTest {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(),
+                Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         NodeStatus witness = node("b", "witness", true, false, Optional.empty(), 0, 0, 0);
         NodeStatus resigned = node("c", "unreachable", false, false, Optional.empty(), 0, 0, 0);
@@ -373,7 +375,9 @@ final class ProblemCollectorTest {
                 Optional.of(1L),
                 Optional.of(clockOffsetMillis),
                 List.of(),
-                reason);
+                reason,
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static ClusterConfig cluster() throws UnknownHostException {

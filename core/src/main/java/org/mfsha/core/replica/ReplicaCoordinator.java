@@ -61,7 +61,10 @@ public final class ReplicaCoordinator {
         onBuildKilled();
     }
 
-    /** Like {@link #onBuildFailed}, if mfsmaster was killed from outside. The local files remain a second copy. */
+    /**
+     * Like {@link #onBuildFailed}, if mfsmaster was killed from outside, or is too old for the files. The local files
+     * remain a second copy.
+     */
     public void onBuildKilled() {
         preferLocalFiles = !preferLocalFiles;
         awaitedLeader = Optional.empty();
@@ -174,6 +177,9 @@ public final class ReplicaCoordinator {
                 leader.isEmpty() || usesLocalFiles(now)
                         ? new Step.BuildReplica(Step.Source.LOCAL_FILES, Optional.empty())
                         : buildFromOtherSource(leader, Optional.empty(), inputs);
+            // This standby is of no use in an election, and a download would need a leader.
+            case LocalData.Standby _
+            when inputs.needsInstalledMaster() -> new Step.Discard("a newer mfsmaster was installed", true);
             case LocalData.Standby standby when leader.isPresent() -> followLeader(leader.get(), standby, inputs);
             case LocalData.Standby standby -> followUnmanagedMaster(standby, inputs);
             case LocalData.Served _ -> new Step.NoChange();

@@ -22,6 +22,9 @@ public interface ReplicaInputs {
      */
     boolean isStandbyOutdated();
 
+    /** Returns whether the standby's mfsmaster is too old to take over, while the installed one is not. */
+    boolean needsInstalledMaster();
+
     /** Returns whether the standby's metadata came from an unmanaged mfsmaster, which may have exited since. */
     boolean isFromUnmanagedMaster();
 

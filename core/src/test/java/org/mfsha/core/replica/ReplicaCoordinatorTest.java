@@ -47,6 +47,7 @@ final class ReplicaCoordinatorTest {
         LEADER_SERVES,
         LEADER_HAS_SERVED,
         STANDBY_IS_OUTDATED,
+        NEEDS_INSTALLED_MASTER,
         FROM_UNMANAGED_MASTER,
         HAS_UNFOLLOWED_UNMANAGED_MASTER,
         MAY_IMPORT_METADATA,
@@ -74,6 +75,11 @@ final class ReplicaCoordinatorTest {
         @Override
         public boolean isStandbyOutdated() {
             return facts.contains(Fact.STANDBY_IS_OUTDATED);
+        }
+
+        @Override
+        public boolean needsInstalledMaster() {
+            return facts.contains(Fact.NEEDS_INSTALLED_MASTER);
         }
 
         @Override
@@ -186,6 +192,24 @@ final class ReplicaCoordinatorTest {
 
         assertThat(next(standby(8, 120, true), SECOND, given(Fact.LEADER_SERVES, Fact.STANDBY_IS_OUTDATED)))
                 .isEqualTo(build(Source.LEADER));
+    }
+
+    @Test
+    void reloadsLocalFilesWithInstalledMasterIfStandbyIsTooOldAndLeaderIsLost() {
+        next(standby(8, 120, false), SECOND, given(Fact.LEADER_SERVES));
+        ReplicaInputs upgraded = given(Fact.LEADER_HAS_SERVED, Fact.STANDBY_IS_OUTDATED, Fact.NEEDS_INSTALLED_MASTER);
+
+        assertThat(next(standby(8, 120, true), SECOND, upgraded))
+                .isEqualTo(new Discard("a newer mfsmaster was installed", true));
+        assertThat(next(files(EIGHT), SECOND, upgraded)).isEqualTo(build(Source.LOCAL_FILES));
+    }
+
+    @Test
+    void keepsOutdatedStandbyThatCanTakeOverFromLostLeader() {
+        next(standby(8, 120, false), SECOND, given(Fact.LEADER_SERVES));
+
+        assertThat(next(standby(8, 120, true), SECOND, given(Fact.LEADER_HAS_SERVED, Fact.STANDBY_IS_OUTDATED)))
+                .isEqualTo(new NoChange());
     }
 
     // The node has only files.

@@ -490,6 +490,11 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     @Override
+    public boolean needsInstalledMaster() {
+        return false;
+    }
+
+    @Override
     public boolean isFromUnmanagedMaster() {
         return false;
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +12,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.failover.Advice;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Await;
@@ -131,37 +134,49 @@ class CandidateLabTest extends SharedClusterTests {
 
     /** Regression test for {@code MasterVersions}. */
     @Test
-    void candidateWithOlderMfsmasterIsReportedAndDoesNotTakeOver() throws Exception {
+    void candidateWithOlderMfsmasterTakesOverOnlyAfterNewerOneIsInstalled() throws Exception {
         switchOverTo("m1");
         Path installedProgram = cluster.lab().host("m2").moosefs().program("mfsmaster");
-        Path olderProgram = directory.resolve("mfsmaster");
-        Files.writeString(olderProgram, """
-                #!/bin/sh
-                if [ "$1" = -v ]; then echo 'version: 3.0.116-1 ; build: 1'; exit; fi
-                exec '%s' "$@"
-                """.formatted(installedProgram));
-        Files.setPosixFilePermissions(olderProgram, PosixFilePermissions.fromString("rwxr-xr-x"));
-        cluster.set("m2", "MASTER_PROGRAM", olderProgram.toString());
+        Path program = directory.resolve("mfsmaster");
+        install(program, installedProgram, "if [ \"$1\" = -v ]; then echo 'version: 2.0.91-1 ; build: 1'; exit; fi");
+        cluster.set("m2", "MASTER_PROGRAM", program.toString());
         cluster.stopAgent("m2");
+        // Without a leader, the agent loads its replica although it is too old, like a standby that a newer one left.
+        cluster.stopAgent("m1");
+        cluster.stopAgent("w1");
         cluster.lab().start("m2");
-
         try {
-            cluster.awaitProblem(
-                    "m1",
-                    "standby-not-ready",
+            cluster.awaitStatus(
                     "m2",
-                    "3.0.116",
-                    String.valueOf(MooseFs.selected().version()));
+                    "a standby",
+                    status -> status.node("m2").orElseThrow().role().equals("standby"));
+            cluster.lab().freeze("m2", ProcessSelector.ALL);
+            cluster.lab().start("m1");
+            cluster.lab().start("w1");
+            long epoch = cluster.leader().epoch();
+            cluster.lab().thaw("m2", ProcessSelector.ALL);
+            cluster.awaitNotReady("m1", "m2", "moosefs-outdated", "2.0.91");
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             cluster.lab().powerOff("m1");
-            cluster.awaitStatus("m2", "that there is no leader", status -> status.hasNoLeader("no-node-ready"));
-            cluster.lab().powerOn("m1");
-            assertThat(cluster.leader().node()).isEqualTo("m1");
+
+            Advice advice = Advice.forNode(cluster, "w1", "m2", "moosefs-outdated");
+            advice.mentions("install MooseFS " + MooseFs.selected().version());
+            install(program, installedProgram, "");
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo("m2");
+            assertThat(mount.resolve("kept")).isDirectory();
         } finally {
             cluster.set("m2", "MASTER_PROGRAM", installedProgram.toString());
             cluster.stopAgent("m2");
         }
-        cluster.restoreSteadyState();
-        switchOverTo("m2");
+    }
+
+    /** Replaces a script that runs mfsmaster, atomically like a package manager. */
+    private static void install(Path script, Path mfsmaster, String firstCommand) throws Exception {
+        Path next = Files.writeString(
+                Path.of(script + ".new"), "#!/bin/sh\n" + firstCommand + "\nexec '" + mfsmaster + "' \"$@\"\n");
+        Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.move(next, script, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private void wipeData(String host) throws Exception {

@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -20,9 +21,13 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * @param running the version of the mfsmaster process on each candidate, where known; this includes the process that a
  *     standby has loaded
  * @param installed the version of the mfsmaster executable on each candidate, where known
+ * @param formats the metadata format of each version, where known
  */
 public record VersionsCheck(
-        Optional<String> leader, Map<String, MooseVersion> running, Map<String, MooseVersion> installed)
+        Optional<String> leader,
+        Map<String, MooseVersion> running,
+        Map<String, MooseVersion> installed,
+        Map<MooseVersion, String> formats)
         implements Check {
     private static final MooseVersion OLDEST_TESTED = new MooseVersion(3, 0, 117);
     private static final MooseVersion NEWEST_TESTED = new MooseVersion(4, 59, 2);
@@ -30,16 +35,21 @@ public record VersionsCheck(
     public VersionsCheck {
         running = Map.copyOf(running);
         installed = Map.copyOf(installed);
+        formats = Map.copyOf(formats);
     }
 
     /** Creates the check for the whole cluster from the node statuses reported by a running agent. */
     public static VersionsCheck of(
             Optional<String> leader, List<NodeStatus> nodes, Map<String, MooseVersion> installed) {
         Map<String, MooseVersion> running = new HashMap<>();
+        Map<MooseVersion, String> formats = new HashMap<>();
         for (NodeStatus node : nodes) {
-            node.moosefsVersion().flatMap(MooseVersion::parse).ifPresent(version -> running.put(node.name(), version));
+            node.release().ifPresent(release -> {
+                running.put(node.name(), release.version());
+                release.format().ifPresent(format -> formats.put(release.version(), format));
+            });
         }
-        return new VersionsCheck(leader, running, installed);
+        return new VersionsCheck(leader, running, installed, formats);
     }
 
     /** Creates the check for the version installed on a single host. */
@@ -49,7 +59,8 @@ public record VersionsCheck(
                 Map.of(),
                 MooseVersion.parse(versionOutput)
                         .map(version -> Map.of(node, version))
-                        .orElse(Map.of()));
+                        .orElse(Map.of()),
+                Map.of());
     }
 
     @Override
@@ -65,13 +76,12 @@ public record VersionsCheck(
         List<Finding> findings = new ArrayList<>();
         untested().ifPresent(findings::add);
         leaderVersion()
-                .ifPresent(leaderVersion -> names(installed, version -> version.compareTo(leaderVersion) < 0)
+                .ifPresent(leaderVersion -> names(installed, version -> !canLoad(version, leaderVersion))
                         .ifPresent(older -> findings.add(new Finding(
                                 ProblemId.MOOSEFS_OUTDATED,
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
-                                "an older mfsmaster cannot read the metadata of a "
-                                        + "newer one, so these nodes cannot take over",
+                                "it is not known to read the leader's metadata, so these nodes cannot take over",
                                 "install MooseFS " + leaderVersion
                                         + " on these nodes; the agent loads the new version automatically"))));
         if (findings.isEmpty()) {
@@ -80,12 +90,15 @@ public record VersionsCheck(
         return List.copyOf(findings);
     }
 
-    /** Returns the next upgrade step if a standby runs a newer version than the leader, otherwise empty. */
+    /** Returns the next upgrade step if the candidates run different versions, otherwise empty. */
     public Optional<Finding> nextStep() {
         Optional<MooseVersion> newest = running.values().stream().max(MooseVersion::compareTo);
         Optional<MooseVersion> leaderVersion = leaderVersion();
-        if (leaderVersion.isEmpty() || leaderVersion.equals(newest)) {
+        if (leaderVersion.isEmpty()) {
             return Optional.empty();
+        }
+        if (leaderVersion.equals(newest)) {
+            return lastStep(leaderVersion.get());
         }
         String leaderName = leader.orElseThrow();
         MooseVersion version = newest.orElseThrow();
@@ -97,12 +110,29 @@ public record VersionsCheck(
                 ProblemId.MOOSEFS_UPGRADE,
                 "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
                         + ", which is already running on " + upgraded,
-                "the upgrade cannot be rolled back once an upgraded node becomes the "
-                        + "leader, because older versions cannot read its metadata",
+                "once an upgraded node has become the leader, older versions may be unable to read its metadata",
                 remaining
                         .map(others -> "install " + version + " on " + others + " next")
                         .orElse("run `mfsha switchover " + upgraded.split(",", 2)[0] + "`, then install " + version
                                 + " on " + leaderName)));
+    }
+
+    /** Omits the nodes that are too old to take over, because that is reported as a more serious problem. */
+    private Optional<Finding> lastStep(MooseVersion newest) {
+        return names(running, version -> !version.equals(newest) && canLoad(version, newest))
+                .map(older -> new Finding(
+                        ProblemId.MOOSEFS_UPGRADE,
+                        "MooseFS on " + older + " is older than version " + newest + " on the leader",
+                        "it has the same metadata format, so it can take over unless it rejects a changelog entry",
+                        "install " + newest + " on " + older));
+    }
+
+    private boolean canLoad(MooseVersion reader, MooseVersion writer) {
+        return release(reader).canLoadMetadataOf(release(writer));
+    }
+
+    private MasterRelease release(MooseVersion version) {
+        return new MasterRelease(version, Optional.ofNullable(formats.get(version)));
     }
 
     private Optional<MooseVersion> leaderVersion() {

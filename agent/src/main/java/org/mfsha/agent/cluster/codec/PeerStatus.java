@@ -17,8 +17,8 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param notReadyReason the reason why the node is not hot; empty if it is hot
  * @param holdsVirtualIp whether the virtual IP is assigned to the node's interface and that interface has a link
  * @param hardwareAddress the MAC address of that interface, as six hexadecimal bytes; empty if unknown
- * @param masterVersion the version of the node's running mfsmaster, such as {@code version: 3.0.117}; empty if none is
- *     running
+ * @param masterVersion the {@link org.mfsha.moosefs.wire.MasterRelease#text} of the node's running mfsmaster, such as
+ *     {@code version: 3.0.117}; empty if none is running
  * @param masterPorts the ports on which the node's mfsmaster listens, or would listen as the leader
  * @param wallMillis the node's wall-clock time, in milliseconds since 1970
  * @param leaseMillis the remaining lease time, if the node is the leader

@@ -5,6 +5,8 @@ import java.util.Optional;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.moosefs.wire.MasterRelease;
+import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
  * The status of one cluster member, as seen by the reporting node.
@@ -24,6 +26,9 @@ import org.mfsha.core.replica.Eligibility.Reason;
  * @param degradations the conditions that would make a takeover by this node, or one that needs its vote, slow or
  *     harmful to clients
  * @param notReadyId the ID of a reachable node's {@code notReadyReason}, such as {@code clock-wrong}
+ * @param metadataFormat equal for versions of mfsmaster that save the same sections of the metadata; present only
+ *     after the node has seen a different version on another node
+ * @param settingsMatch false if the node and the reporting node ignore each other in elections
  */
 public record NodeStatus(
         String name,
@@ -39,7 +44,9 @@ public record NodeStatus(
         Optional<Long> lastSeenMillis,
         Optional<Long> clockOffsetMillis,
         List<Degradation> degradations,
-        Optional<String> notReadyId) {
+        Optional<String> notReadyId,
+        Optional<String> metadataFormat,
+        Optional<Boolean> settingsMatch) {
     /** Makes an immutable copy of the list. */
     public NodeStatus {
         degradations = List.copyOf(degradations);
@@ -61,7 +68,14 @@ public record NodeStatus(
                 lastSeenMillis,
                 clockOffsetMillis,
                 degradations.stream().filter(found -> found.cause() != cause).toList(),
-                notReadyId);
+                notReadyId,
+                metadataFormat,
+                settingsMatch);
+    }
+
+    /** Returns the release of the node's mfsmaster; empty if it is unknown. */
+    public Optional<MasterRelease> release() {
+        return moosefsVersion.flatMap(MooseVersion::parse).map(version -> new MasterRelease(version, metadataFormat));
     }
 
     /** Returns whether the node is a remote standby. */

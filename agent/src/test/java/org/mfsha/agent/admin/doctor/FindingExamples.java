@@ -119,8 +119,9 @@ public final class FindingExamples {
                         List.of("client 127.0.0.1 connects to 127.0.0.1"), Inet4Address.ofLiteral("10.0.0.100")),
                 new UnitsCheck(Optional.of("moosefs-master"), true, "mfsha", true, false),
                 VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"),
-                new VersionsCheck(Optional.of("m1"), Map.of("m1", NEW), Map.of("m1", NEW, "m2", OLD)),
-                new VersionsCheck(Optional.of("m1"), Map.of("m1", OLD, "m2", NEW), Map.of("m1", OLD, "m2", NEW)));
+                new VersionsCheck(Optional.of("m1"), Map.of("m1", NEW), Map.of("m1", NEW, "m2", OLD), Map.of()),
+                new VersionsCheck(
+                        Optional.of("m1"), Map.of("m1", OLD, "m2", NEW), Map.of("m1", OLD, "m2", NEW), Map.of()));
     }
 
     private static Status leaderless(long epoch) {

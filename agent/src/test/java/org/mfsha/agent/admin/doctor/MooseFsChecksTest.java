@@ -38,7 +38,7 @@ final class MooseFsChecksTest {
         private static final MooseVersion NEW = new MooseVersion(4, 57, 5);
 
         private VersionsCheck running(Map<String, MooseVersion> running) {
-            return new VersionsCheck(Optional.of("m1"), running, running);
+            return new VersionsCheck(Optional.of("m1"), running, running, Map.of());
         }
 
         @Test
@@ -57,9 +57,21 @@ final class MooseFsChecksTest {
 
         @Test
         void olderInstalledVersionIsCriticalWhileNewerVersionIsStillRunning() {
-            Finding finding = onlyFinding(
-                    new VersionsCheck(Optional.of("m1"), Map.of("m1", NEW, "m2", NEW), Map.of("m1", NEW, "m2", OLD)));
+            Finding finding = onlyFinding(new VersionsCheck(
+                    Optional.of("m1"), Map.of("m1", NEW, "m2", NEW), Map.of("m1", NEW, "m2", OLD), Map.of()));
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
+        }
+
+        @Test
+        void olderVersionWithSameFormatIsOnlyAnUnfinishedUpgrade() {
+            var patched = new MooseVersion(4, 59, 2);
+            Map<String, MooseVersion> versions = Map.of("m1", patched, "m2", NEW);
+
+            Finding finding = onlyFinding(new VersionsCheck(
+                    Optional.of("m1"), versions, versions, Map.of(patched, "0000abcd", NEW, "0000abcd")));
+
+            assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+            assertThat(finding.remedy()).isEqualTo("install 4.59.2 on m2");
         }
 
         @Test

@@ -54,6 +54,8 @@ final class Snapshots {
                 Optional.of(40L),
                 Optional.of(-3L),
                 List.of(),
+                Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -355,7 +355,7 @@ final class PeerCodecTest {
                 notReadyReason,
                 true,
                 "00:11:22:33:44:55",
-                "version: 3.0.117",
+                "version: 3.0.117 format: 01234567",
                 new MasterPorts(65_535, 65_534, 65_533),
                 -1,
                 -1,

@@ -35,6 +35,8 @@ public final class StatusExamples {
                 none,
                 none,
                 degradations,
+                Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -29,6 +29,8 @@ final class StatusTest {
             Optional.empty(),
             Optional.empty(),
             List.of(),
+            Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     private static final NodeStatus STANDBY = new NodeStatus(
             "m2",
@@ -44,6 +46,8 @@ final class StatusTest {
             Optional.of(85L),
             Optional.of(-3L),
             List.of(),
+            Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     private static final TakeoverRecord TAKEOVER = new TakeoverRecord(
             4,

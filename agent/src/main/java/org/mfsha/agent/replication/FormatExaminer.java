@@ -1,0 +1,64 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.moosefs.wire.MasterRelease;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+/**
+ * Has the metadata format of the installed mfsmaster determined as soon as another node runs a different version. The
+ * heartbeats then carry the format, so that an older standby can compare it with its own. Not thread-safe.
+ */
+record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
+    private static final Logger LOG = System.getLogger(FormatExaminer.class.getName());
+    private static final long INTERVAL_SECONDS = 1;
+    private static final long RETRY_SECONDS = 60;
+
+    /** Checks the versions periodically in the background, until the agent fails. */
+    void start() {
+        Workers.startVirtual("metadata-format", () -> {
+            try {
+                long seconds = INTERVAL_SECONDS;
+                while (!cluster.failed().await(seconds, TimeUnit.SECONDS)) {
+                    seconds = examineIfNeeded() ? INTERVAL_SECONDS : RETRY_SECONDS;
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** Returns false after a failure. */
+    private boolean examineIfNeeded() throws InterruptedException {
+        Optional<MasterRelease> installed = launcher.installedRelease();
+        if (installed.isEmpty() || installed.get().format().isPresent() || !differsFromPeer(installed.get())) {
+            return true;
+        }
+        try {
+            launcher.examineFormat();
+            return true;
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not determine the metadata format of the installed mfsmaster, so a node with an older"
+                            + " version cannot take over: {0}",
+                    Failures.message(e));
+            return false;
+        }
+    }
+
+    private boolean differsFromPeer(MasterRelease installed) {
+        return cluster.members().cluster().peers().stream()
+                .flatMap(peer -> cluster.peers().of(new NodeId(peer.name())).stream())
+                .flatMap(seen -> MooseVersion.parse(seen.status().masterVersion()).stream())
+                .anyMatch(version -> !version.equals(installed.version()));
+    }
+}
