@@ -5,5 +5,6 @@ mfsha_witnesses: "{{ groups['mfsha_witnesses'] | default([]) }}"
 mfsha_node_name: "{{ inventory_hostname_short }}"
 mfsha_settings: {}
 mfsha_allow_downgrade: false
+mfsha_allow_outage: false
 mfsha_start_cluster: false
 mfsha_timeout_seconds: 900

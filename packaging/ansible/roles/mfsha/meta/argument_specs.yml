@@ -42,6 +42,10 @@ argument_specs:
         type: bool
         default: false
         description: Whether to install a package that is older than the installed one.
+      mfsha_allow_outage:
+        type: bool
+        default: false
+        description: Whether to restart an agent even if clients have to wait for it, as with SYNCHRONOUS = strict.
       mfsha_start_cluster:
         type: bool
         default: false

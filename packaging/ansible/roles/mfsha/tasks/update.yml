@@ -44,7 +44,7 @@
   when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_problem_ids
   block:
     - name: Obtain a restart permit, and switch over if this node is the leader
-      ansible.builtin.command: mfsha step-down
+      ansible.builtin.command: mfsha step-down --agent-only {{ '--allow-outage' if mfsha_allow_outage else '' }}
       changed_when: true
 
     - name: Restart the agent

@@ -3,10 +3,13 @@ package org.mfsha.agent.cli;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.cluster.rpc.ControlException;
 import org.mfsha.agent.cluster.rpc.OperationType;
+import org.mfsha.agent.cluster.status.RiskRule;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Option;
@@ -16,6 +19,8 @@ import picocli.CommandLine.Option;
  * file.
  */
 final class AgentOptions {
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
+
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
@@ -42,6 +47,21 @@ final class AgentOptions {
         } catch (ControlException e) {
             throw new CommandException(
                     e.kind() == ControlException.Kind.UNREACHABLE ? ExitStatus.UNREACHABLE : ExitStatus.FAILED, e);
+        }
+    }
+
+    /** Returns the rule for planned changes, applied to the agent's current status. */
+    RiskRule risks() throws CommandException {
+        return risks(request(Api.STATUS, Api.THIS_RELEASE, STATUS_TIMEOUT));
+    }
+
+    /** Returns the rule for planned changes, applied to a status of the agent. */
+    RiskRule risks(Status status) throws CommandException {
+        try {
+            var reader = new ConfigReader();
+            return new RiskRule(status, reader.readIsExternal(configFile), reader.readIsStrict(configFile));
+        } catch (ConfigException e) {
+            throw new CommandException(ExitStatus.CONFIGURATION, e);
         }
     }
 

@@ -4,13 +4,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.LeaveRules;
 import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.Disruption;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
@@ -36,6 +39,9 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Mixin
     private DataLossOptions dataLoss;
+
+    @Mixin
+    private OutageOption outage;
 
     @Option(names = "--master", description = "continue with a plain mfsmaster on this host")
     private boolean master;
@@ -92,16 +98,26 @@ final class LeaveCommand implements Callable<Integer> {
     private Optional<Status> checkedStatus(NodeLeave leave) throws CommandException, IOException {
         Optional<Status> status = status();
         leave.check(status);
+        outage.check(risks(status));
         return status;
     }
 
+    /** Returns what the other nodes lack without this one. With {@code --master}, they are not meant to continue. */
+    private List<Risk> risks(Optional<Status> status) throws CommandException {
+        return master || status.isEmpty()
+                ? List.of()
+                : agent.risks(status.get())
+                        .risksOf(new Disruption.Stop(status.get().node()));
+    }
+
     /** Also reads the metadata, because a refusal must come while the cluster still serves. */
-    private String consequence(NodeLeave leave, Optional<Status> status) throws IOException {
+    private String consequence(NodeLeave leave, Optional<Status> status) throws CommandException, IOException {
         if (!master) {
+            List<Risk> risks = risks(status);
             return status.flatMap(Status::leader)
-                    .map(leader -> leader + " is still the leader. Its cluster loses this node's vote, and stops"
-                            + " serving if no quorum remains.")
-                    .orElse("This command will not start an mfsmaster on this host.");
+                            .map(leader -> leader + " is still the leader.")
+                            .orElse("This command will not start an mfsmaster on this host.")
+                    + (risks.isEmpty() ? "" : "\nWARNING: without this node, " + Risk.describe(risks) + ".");
         }
         String load = "Clients will wait until a plain mfsmaster on this host has loaded " + leave.describeMetadata();
         if (force) {

@@ -1,9 +1,12 @@
 package org.mfsha.agent.cli;
 
+import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,6 +27,9 @@ final class MaintenanceCommand implements Callable<Integer> {
 
     @Mixin
     private AgentOptions agent;
+
+    @Mixin
+    private OutageOption outage;
 
     @Parameters(index = "0", paramLabel = "NODE", description = "name of the node")
     private String node;
@@ -50,7 +56,17 @@ final class MaintenanceCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "invalid state '" + state + "': expected on or off");
         }
         var request = new Api.SetMaintenance(node, state.equals("on"), CurrentUser.name(), reason);
-        agent.executeWithProgress(spec.commandLine().getOut(), Api.MAINTENANCE, request, TIMEOUT);
+        var disruption = new Disruption.Maintenance(node);
+        if (request.enabled()) {
+            outage.check(agent.risks().risksOf(disruption));
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        agent.executeWithProgress(out, Api.MAINTENANCE, request, TIMEOUT);
+        List<Risk> risks = request.enabled() ? agent.risks().risksOf(disruption) : List.of();
+        if (!risks.isEmpty()) {
+            out.println("WARNING: " + Risk.describe(risks));
+            out.flush();
+        }
         return ExitStatus.OK;
     }
 }

@@ -5,6 +5,9 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.backup.archive.Timeline;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,9 +18,12 @@ import picocli.CommandLine.Spec;
         description = "Return the whole file system to an earlier time or version, UNDOING ALL LATER CHANGES. "
                 + "Run it on the leader. Clients wait while the metadata is restored and loaded. The undone "
                 + "changes stay in the archive. If the command is interrupted, the agent continues; run it "
-                + "again to see the progress.")
+                + "again to see the progress. The command succeeds when a standby has the restored metadata too.")
 final class RollbackCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** Long enough for a standby to download large metadata. */
+    private static final Duration COPY_TIMEOUT = Duration.ofHours(1);
 
     @Mixin
     private RestoreOptions options;
@@ -54,7 +60,24 @@ final class RollbackCommand implements Callable<Integer> {
             throw new CommandException(ExitStatus.FAILED, state.message());
         }
         print(state.message());
+        awaitSecondCopy();
         return ExitStatus.OK;
+    }
+
+    /** Until a standby has the restored metadata, the loss of this host and a forced failover undo the rollback. */
+    private void awaitSecondCopy() throws CommandException {
+        var polling = new Polling(spec.commandLine().getOut(), COPY_TIMEOUT);
+        RiskRule rule = agent.risks();
+        long epoch = rule.status().epoch();
+        while (!rule.hasSecondCopy(epoch)) {
+            if (rule.otherCandidates().isEmpty()) {
+                print("WARNING: no other candidate is reachable, so the restored metadata has no second copy");
+                return;
+            }
+            polling.pause("waiting for a second copy of the restored metadata ...");
+            rule = agent.risks();
+        }
+        print("A standby has the restored metadata too.");
     }
 
     private Api.Rollback confirmedRequest() throws CommandException {
@@ -68,9 +91,13 @@ final class RollbackCommand implements Callable<Integer> {
             }
             return new Api.Rollback(timeline.branch().epoch(), version, List.copyOf(options.skipped()));
         });
+        List<Risk> risks = agent.risks().risksOf(new Disruption.Rollback());
         dataLoss.confirm(
                 "ALL changes by all users from version " + request.version() + " on will be UNDONE.\n"
                         + "File contents that were overwritten or purged from the trash since then are not restored.\n"
+                        + (risks.isEmpty()
+                                ? ""
+                                : "Until a standby has the restored metadata, " + Risk.describe(risks) + ".\n")
                         + (preview.mounts().isEmpty()
                                 ? "No mount is connected."
                                 : "Unmount the file system on these hosts first: "

@@ -1,108 +1,151 @@
 package org.mfsha.agent.cli;
 
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Host;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.wire.MasterProbe;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 @Command(
         name = "step-down",
         description = "Prepare this node for a restart of its agent or host. If the node is the leader, a "
-                + "switchover is performed. Only one node may restart at a time, so the command may wait up "
-                + "to ten minutes for other nodes. It fails if the cluster currently depends on this node, "
-                + "or if the agent would not start again with the current configuration.")
+                + "switchover is performed. The command waits for up to ten minutes while another node restarts, "
+                + "or while a chunkserver on this host may have the only copy of a chunk. It fails if clients "
+                + "would have to wait for this node, or if the agent would not start again with the current "
+                + "configuration.")
 final class StepDownCommand implements Callable<Integer> {
-    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+
     /** Long enough for several nodes to load their metadata one after another. */
-    private static final Duration PERMIT_WAIT_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-
-    /**
-     * The roles in which a node only follows the leader. In every other role its mfsmaster is serving, is about to
-     * serve, or may resume serving.
-     */
-    private static final List<Role> PASSIVE_ROLES =
-            List.of(Role.STANDBY, Role.REBUILDING, Role.MAINTENANCE, Role.WITNESS, Role.REMOTE, Role.SUPERSEDED);
+    /** This node may learn later than the leader that another node has returned, by up to a few heartbeats. */
+    private static final int POLLS_BEFORE_REFUSAL = 2;
 
     @Mixin
     private AgentOptions agent;
 
+    @Mixin
+    private OutageOption outage;
+
+    @Option(
+            names = "--agent-only",
+            description = "only the agent will be restarted, so a chunkserver on this host keeps running")
+    private boolean agentOnly;
+
     @Spec
     private CommandSpec spec;
+
+    /** The status in which this node may restart, and what the cluster lacks meanwhile. */
+    private record Clearance(Status status, List<Risk> risks) {
+        boolean needsSwitchover() {
+            return status.leader().equals(Optional.of(status.node()))
+                    && risks.stream().noneMatch(risk -> risk.kind() == Risk.Kind.MASTER);
+        }
+    }
 
     @Override
     public Integer call() throws CommandException {
         Config config = requireValidConfiguration();
         PrintWriter out = spec.commandLine().getOut();
-        long deadline = System.nanoTime() + PERMIT_WAIT_TIMEOUT.toNanos();
-        awaitRestartPermit(out, deadline);
-        Status status = status();
-        if (status.leader().equals(Optional.of(status.node())) && status.pause().isEmpty()) {
+        var polling = new Polling(out, WAIT_TIMEOUT);
+        Clearance clearance = awaitClearance(config, polling);
+        if (clearance.needsSwitchover()) {
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
             out.println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
-            awaitRestartPermit(out, deadline); // The new leader has to grant the permit again.
-            status = status();
+            clearance = awaitClearance(config, polling); // The new leader has to grant the permit again.
         }
-        Optional<String> blocker = blocker(status);
-        if (blocker.isPresent()) {
-            throw new CommandException(ExitStatus.FAILED, blocker.get());
+        if (clearance.needsSwitchover()) {
+            throw new CommandException(ExitStatus.FAILED, "this node is the leader again: repeat the command");
         }
-        boolean isOnlyStandby =
-                status.synchronous().map(SynchronousStatus::standbys).equals(Optional.of(List.of(status.node())));
-        out.println(status.node() + " can now be restarted"
-                + (isOnlyStandby
-                        ? ". Until its agent runs again, " + SynchronousStatus.withoutStandby(config.synchronous())
-                        : " safely"));
+        List<Risk> risks = clearance.risks();
+        out.println(clearance.status().node() + " can now be restarted"
+                + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
         out.flush();
         return ExitStatus.OK;
     }
 
-    /**
-     * Polls until the leader grants this node a restart permit. Only one node holds a permit at a time, so the wait
-     * depends on other hosts.
-     */
-    private void awaitRestartPermit(PrintWriter out, long deadline) throws CommandException {
-        String lastPrinted = "";
-        for (var decision = requestRestartPermit(); !decision.granted(); decision = requestRestartPermit()) {
-            String reason = decision.waitReason();
-            if (System.nanoTime() - deadline > 0) {
-                throw new CommandException(
-                        ExitStatus.FAILED,
-                        "could not obtain a restart permit within " + PERMIT_WAIT_TIMEOUT.toMinutes() + " minutes: "
-                                + reason);
+    /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
+    private Clearance awaitClearance(Config config, Polling polling) throws CommandException {
+        var request = new Api.Restart(Optional.of(outage.isAllowed()));
+        int refusals = 0;
+        while (true) {
+            Api.PermitDecision permit = agent.request(Api.RESTART_PERMIT, request, PERMIT_REQUEST_TIMEOUT);
+            if (!permit.granted()) {
+                polling.pause("waiting for a restart permit: " + permit.waitReason());
+                continue;
             }
-            if (!reason.equals(lastPrinted)) {
-                out.println("waiting for a restart permit: " + reason);
-                out.flush();
-                lastPrinted = reason;
+            Clearance clearance = assess(config);
+            List<Risk> outages = outage.unaccepted(clearance.risks());
+            if (outages.isEmpty()) {
+                return clearance;
             }
-            try {
-                Thread.sleep(POLL_INTERVAL);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new CommandException(ExitStatus.FAILED, "interrupted while waiting for a restart permit");
+            if (outages.stream().allMatch(risk -> risk.kind() == Risk.Kind.CHUNK_COPIES)) {
+                polling.pause("waiting for MooseFS to replicate: " + Risk.describe(outages)
+                        + ". Add --agent-only if that chunkserver keeps running, or --allow-outage");
+            } else if (refusals++ < POLLS_BEFORE_REFUSAL) {
+                polling.pause();
+            } else {
+                outage.check(outages);
             }
         }
     }
 
-    private Api.PermitDecision requestRestartPermit() throws CommandException {
-        return agent.request(Api.RESTART_PERMIT, Api.EMPTY, PERMIT_REQUEST_TIMEOUT);
+    private Clearance assess(Config config) throws CommandException {
+        RiskRule rule = agent.risks();
+        Status status = rule.status();
+        if (status.pause().isPresent()) { // No node grants permits, so several nodes could restart at once.
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
+        }
+        long endangered = agentOnly || status.leader().isEmpty() ? 0 : endangeredChunks(config);
+        return new Clearance(status, rule.risksOf(new Disruption.Stop(status.node(), endangered)));
+    }
+
+    /** Returns the number of chunks that have only one of their copies, or 0 if this host has no chunkserver. */
+    private long endangeredChunks(Config config) {
+        String failure = "VIRTUAL_IP is not set on this node";
+        if (config.virtualIp().isPresent()) {
+            var address = new InetSocketAddress(
+                    config.virtualIp().get().address(), config.master().ports().clients());
+            try (MasterProbe master = MasterProbe.connect(address, PROBE_TIMEOUT)) {
+                Host host = Host.local();
+                boolean hasChunkserver = master.chunkservers().servers().stream()
+                        .anyMatch(server ->
+                                server.connected() && host.hasAddress(InetAddress.ofLiteral(server.address())));
+                return hasChunkserver ? master.chunkProgress().endangeredChunks() : 0;
+            } catch (IOException e) {
+                failure = Failures.message(e);
+            }
+        }
+        // A witness need not be able to reach mfsmaster, so this must not prevent its restart.
+        spec.commandLine()
+                .getOut()
+                .println("WARNING: could not check whether a chunkserver on this host has the only copy of a chunk: "
+                        + failure);
+        return 0;
     }
 
     private Config requireValidConfiguration() throws CommandException {
@@ -111,33 +154,5 @@ final class StepDownCommand implements Callable<Integer> {
         } catch (ConfigException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         }
-    }
-
-    private Status status() throws CommandException {
-        return agent.request(Api.STATUS, Api.THIS_RELEASE, STATUS_TIMEOUT);
-    }
-
-    /**
-     * Returns the reason why the agent must not be stopped now. It can be stopped if its node is not serving and is not
-     * needed for an imminent takeover.
-     */
-    private static Optional<String> blocker(Status status) {
-        NodeStatus self = status.nodes().stream()
-                .filter(node -> node.name().equals(status.node()))
-                .findFirst()
-                .orElseThrow(
-                        () -> new IllegalArgumentException("the status reply does not include the node that sent it"));
-        if (status.pause().isPresent()) {
-            return Optional.of(
-                    "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");
-        }
-        if (!PASSIVE_ROLES.contains(self.role())) {
-            return Optional.of(self.name() + " cannot be restarted safely while its role is "
-                    + self.role().label());
-        }
-        return status.leader().isEmpty() && self.hot()
-                ? Optional.of("the cluster has no leader, and " + self.name()
-                        + " is a hot standby that may have to take over")
-                : Optional.empty();
     }
 }

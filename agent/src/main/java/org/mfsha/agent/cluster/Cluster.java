@@ -1,12 +1,9 @@
 package org.mfsha.agent.cluster;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.config.Key;
-import org.mfsha.core.NodeId;
 
 /**
  * The state and services that all components of an agent share. They are created first, so that no component depends on
@@ -54,19 +51,5 @@ public record Cluster(
     /** Returns why this node's configuration prevents a takeover; empty if it does not. */
     public Optional<String> outdatedConfigReason() {
         return health.outdatedConfigReason(members.config().synchronous());
-    }
-
-    /**
-     * Returns a sentence for the operator if a node is the only synchronous standby.
-     *
-     * @param period starts the sentence, and states for how long the node will not store entries
-     */
-    public Optional<String> impactOfLosing(NodeId node, String period) {
-        List<NodeId> synchronous = view.synchronousNodes(); // Includes the leader.
-        return Optional.of(period + ", "
-                        + SynchronousStatus.withoutStandby(members.config().synchronous()) + ".")
-                .filter(_ -> synchronous.size() == 2
-                        && synchronous.contains(node)
-                        && !view.get().leader().equals(Optional.of(node)));
     }
 }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -159,6 +160,16 @@ public final class ConfigReader {
      */
     public MasterFiles readMasterFiles(Path file) throws ConfigException {
         return readPart(file, Key.DATA_PATH, Key.MASTER_PROGRAM, Key.MASTER_CFG).masterFiles();
+    }
+
+    /** Returns whether {@code ELECTION} is {@code external}. Validates only that key. */
+    public boolean readIsExternal(Path file) throws ConfigException {
+        return readPart(file, Key.ELECTION).value(Key.ELECTION) == ElectionMode.EXTERNAL;
+    }
+
+    /** Returns whether {@code SYNCHRONOUS} is {@code strict}. Validates only that key. */
+    public boolean readIsStrict(Path file) throws ConfigException {
+        return readPart(file, Key.SYNCHRONOUS).value(Key.SYNCHRONOUS) == SynchronousStandbys.Mode.STRICT;
     }
 
     /** Returns the default paths for restoring metadata on a host that has no configuration file. */

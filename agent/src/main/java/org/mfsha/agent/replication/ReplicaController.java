@@ -156,10 +156,13 @@ public final class ReplicaController
         return metadataRollback;
     }
 
-    /** Executes {@code mfsha reinit}: quarantines the standby's replica, so that a new one is built from the leader. */
+    /**
+     * Executes {@code mfsha reinit}: starts to build a new replica from the leader. The present one stays in use until
+     * the new one is loaded, so neither the failover nor the second copy is at risk.
+     */
     public String reinit(boolean dryRun) throws OperationException {
         try {
-            return thread.call(Duration.ofSeconds(30), () -> quarantineForReinit(dryRun));
+            return thread.call(Duration.ofSeconds(30), () -> startReinit(dryRun));
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
         } catch (InterruptedException e) {
@@ -167,29 +170,50 @@ public final class ReplicaController
         }
     }
 
-    private String quarantineForReinit(boolean dryRun) throws IOException {
+    private String startReinit(boolean dryRun) throws IOException {
         if (shared.state instanceof ReplicaState.Serving) {
-            throw new IOException("this node is the leader: run `mfsha switchover` first");
+            throw new IOException("this node is the leader: run the command when it is a standby");
         }
-        NodeId leader = cluster.view()
-                .get()
-                .leader()
-                .filter(_ -> cluster.peers().leaderPosition().isPresent())
-                .orElseThrow(
-                        () -> new IOException("no leader is serving, so this node's replica may be the only copy"));
-        if (shared.state.ifHot().isEmpty()) {
-            throw new IOException("the replica is already being rebuilt: " + describeBuild());
-        }
+        NodeId leader = leaderForReinit();
+        Standby standby = shared.state
+                .ifHot()
+                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
         if (dryRun) {
-            return "This node's replica will be moved to " + store.archiveDirectory() + " and downloaded again from "
-                    + leader + ".\nUntil the new replica is loaded, this node cannot take over."
-                    + cluster.impactOfLosing(self(), "Until the download is complete")
-                            .map(text -> "\n" + text)
-                            .orElse("");
+            return "The metadata will be downloaded again from " + leader + ", and loaded by a second mfsmaster.\n"
+                    + "The present replica stays in use until then, and is moved to " + store.archiveDirectory() + ".";
         }
-        standbyController.quarantine(ReplicaDirStore.REINIT, "the operator ran `mfsha reinit`");
+        standby.markSuperseded();
         standbyController.reconcile();
-        return "downloading the metadata from " + leader + "; `mfsha status` shows the progress";
+        return "downloading the metadata from " + leader;
+    }
+
+    private NodeId leaderForReinit() throws IOException {
+        Optional<NodeId> leader = cluster.view().get().leader();
+        if (leader.isEmpty() || cluster.peers().leaderPosition().isEmpty()) {
+            throw new IOException("no other node is serving as the leader, so this node keeps its replica");
+        }
+        if (cluster.isPaused()) {
+            throw new IOException("no replica is replaced during a pause: `mfsha status` shows when it ends");
+        }
+        return leader.get();
+    }
+
+    /**
+     * Returns what {@link #reinit} is doing, or an empty string once the new replica is in use. Does not block.
+     *
+     * @throws OperationException if it cannot continue
+     */
+    public String reinitState() throws OperationException {
+        if (shared.state.ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
+            return "";
+        }
+        try {
+            NodeId leader = leaderForReinit();
+            String reason = shared.notReadyReason;
+            return reason.isEmpty() ? "waiting for " + leader : reason;
+        } catch (IOException e) {
+            throw new OperationException("the replica was not replaced: " + Failures.message(e));
+        }
     }
 
     /** Returns the owner of the leader role. */

@@ -327,12 +327,7 @@ final class StandbyController {
         }
         StandbySwap.release(before);
         Path quarantinePath = store.archive(directory, label);
-        LOG.log(
-                label.equals(ReplicaDirStore.REINIT) ? Level.INFO : Level.ERROR,
-                "quarantined replica {0} as {1}: {2}",
-                directory,
-                quarantinePath,
-                reason);
+        LOG.log(Level.ERROR, "quarantined replica {0} as {1}: {2}", directory, quarantinePath, reason);
     }
 
     private void onReplicationFailed(BooleanSupplier isCurrentSession, String reason, boolean diverged) {

@@ -52,6 +52,7 @@ final class AgentOperations {
     private final boolean externalElection;
     private final Cluster cluster;
     private final LocalNode node;
+    private final StatusCollector status;
     private final OperationTable table = new OperationTable();
     private final OperationRouter router;
     private final SwitchoverOperation switchover;
@@ -71,6 +72,7 @@ final class AgentOperations {
         this.externalElection = config.cluster().isExternal();
         this.cluster = cluster;
         this.node = node;
+        this.status = status;
         this.router = new OperationRouter(self, cluster.network()::request, table);
         this.switchover = new SwitchoverOperation(
                 self,
@@ -79,8 +81,7 @@ final class AgentOperations {
                 cluster.history(),
                 (standby, version, timeout) -> ReplayBarrier.await(cluster.network(), standby, version, timeout),
                 cluster.health(),
-                new Protection(
-                        cluster.view(), () -> cluster.members().config().synchronous(), cluster.stepDown()::loadTime));
+                new Protection(cluster.view(), status::risks, cluster.stepDown()::loadTime));
         long promotionMillis = config.cluster().settleMillis() + config.value(Key.START_TIMEOUT_MILLIS);
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
@@ -115,20 +116,20 @@ final class AgentOperations {
     void addRouted(PauseTracker pauses, PeerFilter peerFilter, PeerTable nonMembers, VoterTable voters) {
         CoreClient core = cluster.core();
         Members members = cluster.members();
-        PeerTable peers = cluster.peers();
+
         router.add(Api.SWITCHOVER, switchover);
         router.add(Api.PAUSE, new PauseOperation(self, core));
         router.add(Api.RESUME, new ResumeOperation(self, core, pauses));
         router.add(
                 Api.MAINTENANCE,
-                new MaintenanceOperation(
-                        members::cluster, node.maintenance(), core, switchover, node.hooks(), peers::hasHotStandby));
-        var member = new MemberOperation(members, peerFilter, peers, nonMembers, core, voters, cluster.network()::send);
+                new MaintenanceOperation(members::cluster, node.maintenance(), core, switchover, node.hooks()));
+        var member = new MemberOperation(
+                members, peerFilter, status::risks, nonMembers, core, voters, cluster.network()::send);
         router.add(Api.MEMBER_ADD, member);
         router.add(Api.MEMBER_REMOVE, member);
         router.add(Api.MEMBER_PREFER, member);
 
-        router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits));
+        router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits, status::risks));
         router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
         router.add(Api.SETTINGS, settings);
     }

@@ -265,6 +265,7 @@ final class Candidate implements LocalNode {
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
         operations.add(Api.REINIT, (request, _) -> replica.reinit(request.dryRun()));
+        operations.add(Api.REINIT_STATE, (_, _) -> replica.reinitState());
         operations.add(Api.ROLLBACK_PREVIEW, (_, _) -> replica.rollback().preview());
         operations.add(Api.ROLLBACK, (request, _) -> replica.rollback().start(request));
         operations.add(Api.ROLLBACK_STATE, (_, _) -> replica.rollback().state());

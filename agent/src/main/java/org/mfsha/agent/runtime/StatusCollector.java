@@ -26,6 +26,7 @@ import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
@@ -125,6 +126,13 @@ final class StatusCollector {
                 pause,
                 synchronous,
                 leader.flatMap(this::recovery));
+    }
+
+    /** Returns the rule for planned changes, applied to the current status. */
+    RiskRule risks() {
+        Status status = collect();
+        return new RiskRule(
+                status, members.cluster().isExternal(), mode(status.leader()) == SynchronousStandbys.Mode.STRICT);
     }
 
     /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */

@@ -40,9 +40,6 @@ public final class ReplicaDirStore {
     /** Quarantine label for a replica that has diverged from the leader's history. */
     public static final String DIVERGED = "diverged";
 
-    /** The label of a replica that the operator has discarded. */
-    public static final String REINIT = "reinit";
-
     private final Path root;
     private final Ownership ownership;
     private final RejectedEntries rejectedEntries;

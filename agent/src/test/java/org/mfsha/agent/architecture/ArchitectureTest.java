@@ -292,8 +292,8 @@ final class ArchitectureTest {
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
                 .and()
-                // Polls for the restart permit, which depends on other hosts.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.StepDownCommand")
+                // Polls for states that depend on other hosts, such as the restart permit.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.Polling")
                 .and()
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")

@@ -236,7 +236,9 @@ final class CliTest {
             requests.add(request);
             return "done";
         };
-        try (ControlServer _ = serve(Api.MAINTENANCE, operation)) {
+        try (ControlServer _ = serve(new OperationTable()
+                .add(Api.MAINTENANCE, operation)
+                .add(Api.STATUS, (_, _) -> status(Optional.of("m1"))))) {
             assertThat(run("maintenance", "m2", "on", "--reason", "new memory", "-c", config.toString()))
                     .isZero();
         }

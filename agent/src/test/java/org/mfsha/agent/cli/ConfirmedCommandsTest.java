@@ -24,6 +24,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.StatusExamples;
 
 /** Tests the confirmations, refusals and resumption of the commands that replace data or settings. */
@@ -66,6 +67,11 @@ final class ConfirmedCommandsTest {
     private ControlServer serve(Supplier<String> leader) throws Exception {
         operations.add(
                 Api.STATUS, (_, _) -> StatusExamples.of("w1", Optional.of(leader.get()), "", 2, List.of(), List.of()));
+        return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
+    }
+
+    private ControlServer serveNodes(Supplier<String> nodes) throws Exception {
+        operations.add(Api.STATUS, (_, _) -> RiskExamples.status("w1", nodes.get()));
         return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
     }
 
@@ -117,6 +123,49 @@ final class ConfirmedCommandsTest {
     }
 
     @Test
+    void leaveThatEndsTheQuorumNeedsBothTheOptionAndTheConfirmation() throws Exception {
+        try (var _ = serveNodes(() -> "m1 leader, m2 unreachable, w1 witness")) {
+            assertRefused("leave --yes", "the quorum would be lost");
+            assertRefused("leave --allow-outage", "no terminal");
+            assertRefused("leave --allow-outage --yes --master", "a witness has no metadata");
+            assertThat(run("leave --allow-outage --yes")).as("%s", output).isZero();
+        }
+    }
+
+    @Test
+    void leaveIsRefusedIfAnotherNodeFailsDuringConfirmation() throws Exception {
+        var states = new ConcurrentLinkedQueue<>(
+                List.of("m1 leader, m2 standby hot, w1 witness", "m1 leader, m2 unreachable, w1 witness"));
+        try (var _ = serveNodes(states::remove)) {
+            assertRefused("leave --yes", "the quorum would be lost");
+        }
+        assertThat(output.toString()).contains("WARNING: without this node, no node can take over");
+    }
+
+    @Test
+    void maintenanceModeOfNodeThatHasToTakeOverNeedsTheOption() throws Exception {
+        operations.add(Api.MAINTENANCE, (_, _) -> "done");
+        try (var _ = serveNodes(() -> "m1 unreachable, m2 standby hot, w1 witness")) {
+            assertRefused("maintenance m2 on", "may have to take over");
+            assertThat(output.toString()).doesNotContain("done");
+            assertThat(run("maintenance m2 on --allow-outage")).isZero();
+        }
+    }
+
+    @Test
+    void rollbackSucceedsOnlyWhenRestoredMetadataHasSecondCopy() throws Exception {
+        var states = new ConcurrentLinkedQueue<>(
+                List.of(new Api.RollbackState(true, false, "loading"), new Api.RollbackState(false, true, "done")));
+        operations.add(Api.ROLLBACK_STATE, (_, _) -> states.remove());
+        var nodes = new ConcurrentLinkedQueue<>(List.of("m1 leader, m2 rebuilding", "m1 leader, m2 rebuilding sync"));
+        try (var _ = serveNodes(nodes::remove)) {
+            assertThat(run("rollback --version 5 --yes")).as("%s", output).isZero();
+        }
+        assertThat(nodes).isEmpty();
+        assertThat(output.toString()).contains("waiting for a second copy");
+    }
+
+    @Test
     void leaveMovesNoFileOfRunningAgent() throws Exception {
         String script = "import fcntl; f = open('lock', 'w'); fcntl.lockf(f, fcntl.LOCK_EX); print('locked'); input()";
         Process agent = new ProcessBuilder("python3", "-uc", script)
@@ -150,6 +199,7 @@ final class ConfirmedCommandsTest {
     @CsvSource({"reinit, reinit --yes", "apply --dry-run, apply"})
     void previewPrecedesTheChange(String withoutChange, String withChange) throws Exception {
         operations.add(Api.REINIT, (request, _) -> reply(request.dryRun()));
+        operations.add(Api.REINIT_STATE, (_, _) -> "");
         operations.add(Api.APPLY, (request, _) -> reply(request.dryRun()));
         try (var _ = serve("m1")) {
             run(withoutChange);

@@ -13,28 +13,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
-import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.PauseView;
 
 /** Tests {@code mfsha step-down} on node w1 against a control server that returns stubbed replies. */
 final class StepDownTest {
-    private static final String STANDBY_ROLE = "standby";
+    private static final String HEALTHY = "m1 leader, m2 standby hot sync, w1 witness";
 
     @TempDir
     private Path directory;
@@ -71,115 +68,131 @@ final class StepDownTest {
                 .add(Api.RESTART_PERMIT, (_, _) -> PermitDecision.GRANTED);
     }
 
-    private int stepDown(OperationTable operations) throws Exception {
+    private int stepDown(OperationTable operations, String... options) throws Exception {
         try (ControlServer _ =
                 new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1))) {
-            return run("step-down", "-c", config.toString());
+            return run(Stream.concat(Stream.of("step-down", "-c", config.toString()), Stream.of(options))
+                    .toArray(String[]::new));
         }
     }
 
-    private static Status status(String role, boolean hot, Optional<String> leader, String... reachable) {
-        List<NodeStatus> nodes = List.of("m1", "m2", "w1").stream()
-                .map(name -> StatusExamples.node(
-                        name,
-                        NodeKind.CANDIDATE,
-                        Role.parse(role),
-                        hot,
-                        name.equals("w1") || List.of(reachable).contains(name)))
-                .toList();
-        return StatusExamples.of("w1", leader, "no hot standby", 2, nodes, List.of());
+    /** Returns the status of w1; see {@link RiskExamples#status}. */
+    private static Status status(String nodes) {
+        return RiskExamples.status("w1", nodes);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {STANDBY_ROLE, "maintenance"})
-    void succeedsOnFollower(String role) throws Exception {
-        assertThat(stepDown(status(role, true, Optional.of("m1"), "m1", "m2")))
+    @Test
+    void succeedsOnNodeThatClusterDoesNotNeed() throws Exception {
+        assertThat(stepDown(status(HEALTHY + ", w2 witness, w3 witness")))
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString()).endsWith("w1 can now be restarted safely" + System.lineSeparator());
     }
 
     @Test
+    void warnsIfChunkCopiesCannotBeChecked() throws Exception {
+        assertThat(stepDown(status(HEALTHY))).as(err.toString()).isZero();
+        assertThat(out.toString()).contains("WARNING: could not check whether a chunkserver");
+    }
+
+    @Test
     void waitsForRestartPermitAndPrintsReason() throws Exception {
-        Status standbyStatus = status(STANDBY_ROLE, true, Optional.of("m1"), "m1", "m2");
         PermitDecision deferred = PermitDecision.deferred("m2 is restarting");
         Iterator<PermitDecision> replies =
                 List.of(deferred, deferred, PermitDecision.GRANTED).iterator();
         var operations = new OperationTable()
-                .add(Api.STATUS, (_, _) -> standbyStatus)
+                .add(Api.STATUS, (_, _) -> status(HEALTHY))
                 .add(Api.RESTART_PERMIT, (_, _) -> replies.next());
 
-        assertThat(stepDown(operations)).as(err.toString()).isZero();
+        assertThat(stepDown(operations, "--agent-only")).as(err.toString()).isZero();
+
         assertThat(out.toString().lines())
-                .endsWith("waiting for a restart permit: m2 is restarting", "w1 can now be restarted safely");
+                .endsWith(
+                        "waiting for a restart permit: m2 is restarting",
+                        "w1 can now be restarted. Until its agent runs again, no node can take over from the leader"
+                                + " (too few nodes could vote)");
         assertThat(replies.hasNext()).isFalse();
     }
 
     @Test
-    void failsImmediatelyWhenLeaderRefusesPermit() throws Exception {
-        Operation<Api.Empty, PermitDecision> refusal = (_, _) -> {
-            throw new OperationException("the quorum depends on this node");
+    void failsImmediatelyWhenLeaderRefusesPermitUnlessOutageIsAllowed() throws Exception {
+        Operation<Api.Restart, PermitDecision> permit = (request, _) -> {
+            if (!request.allowOutage().orElseThrow()) {
+                throw new OperationException("the quorum would be lost");
+            }
+            return PermitDecision.GRANTED;
         };
-        assertThat(stepDown(new OperationTable().add(Api.RESTART_PERMIT, refusal)))
-                .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("the quorum depends on this node");
+        var operations = new OperationTable()
+                .add(Api.STATUS, (_, _) -> status("m1 leader, m2 unreachable, w1 witness"))
+                .add(Api.RESTART_PERMIT, permit);
+
+        assertThat(stepDown(operations)).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("the quorum would be lost");
+
+        assertThat(stepDown(operations, "--allow-outage")).isZero();
+        assertThat(out.toString()).contains("Until its agent runs again, the quorum would be lost");
     }
 
     @Test
     void leaderSwitchesOverFirst() throws Exception {
-        AtomicReference<Status> current = new AtomicReference<>(status("leader", false, Optional.of("w1"), "m1", "m2"));
+        var current = new AtomicReference<>(status("m1 standby hot, m2 standby hot, w1 leader"));
         Operation<Api.Switchover, String> switchover = (_, _) -> {
-            current.set(status("rebuilding", false, Optional.of("m1"), "m1", "m2"));
+            current.set(status("m1 leader, m2 standby hot, w1 rebuilding"));
             return "m1 is the leader in epoch 3";
         };
+
         assertThat(stepDown(permitting(current::get).add(Api.SWITCHOVER, switchover)))
                 .as(err.toString())
                 .isZero();
-        assertThat(out.toString()).contains("m1 is the leader in epoch 3", "w1 can now be restarted safely");
+        assertThat(out.toString()).contains("m1 is the leader in epoch 3", "w1 can now be restarted");
     }
 
     @Test
-    void failsOnLeaderWithoutHotStandby() throws Exception {
-        Operation<Api.Switchover, String> switchover = (_, _) -> {
-            throw new OperationException("switchover refused: no hot standby is available");
+    void failsOnLeaderWithoutHotStandbyUnlessOutageIsAllowed() throws Exception {
+        OperationTable operations = permitting(() -> status("m1 rebuilding, m2 rebuilding, w1 leader"));
+
+        assertThat(stepDown(operations)).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("no hot standby is available", "--allow-outage");
+        assertThat(stepDown(operations, "--allow-outage")).isZero();
+    }
+
+    @Test
+    void failsOnOnlyStandbyInStrictMode() throws Exception {
+        Files.writeString(config, "SYNCHRONOUS = strict\n", java.nio.file.StandardOpenOption.APPEND);
+
+        assertThat(stepDown(status("m1 leader, m2 rebuilding, w1 standby hot sync")))
+                .isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("all clients wait");
+    }
+
+    @Test
+    void toleratesStatusThatIsOlderThanTheLeadersPermit() throws Exception {
+        Iterator<Status> statuses = List.of(status("m1 leader, m2 unreachable, w1 witness"), status(HEALTHY))
+                .iterator();
+
+        assertThat(stepDown(permitting(statuses::next))).as(err.toString()).isZero();
+    }
+
+    @Test
+    void allowedOutageSkipsNoOtherCheck() throws Exception {
+        Operation<Api.Switchover, String> switchover = (request, _) -> {
+            throw new OperationException("m1 is degraded; force: " + request.force());
         };
-        Status leaderStatus = status("leader", false, Optional.of("w1"), "m1", "m2");
-        assertThat(stepDown(permitting(() -> leaderStatus).add(Api.SWITCHOVER, switchover)))
+        Status leading = status("m1 standby hot, m2 standby hot, w1 leader");
+        assertThat(stepDown(permitting(() -> leading).add(Api.SWITCHOVER, switchover), "--allow-outage"))
                 .isEqualTo(ExitStatus.FAILED);
-        assertThat(err.toString()).contains("no hot standby is available");
-    }
+        assertThat(err.toString()).contains("force: false");
 
-    @Test
-    void failsWithoutLeaderIfThisNodeCouldServe() throws Exception {
-        assertThat(stepDown(status(STANDBY_ROLE, true, Optional.empty(), "m1", "m2")))
+        var pause = new PauseStatus("w1", PauseView.Phase.PAUSED, Instant.EPOCH, 60_000, "", Optional.empty());
+        assertThat(stepDown(permitting(() -> StatusExamples.paused(leading, pause)), "--allow-outage"))
                 .isEqualTo(ExitStatus.FAILED);
-        assertThat(stepDown(status("suspended", false, Optional.empty(), "m1", "m2")))
-                .isEqualTo(ExitStatus.FAILED);
-        assertThat(stepDown(status("rebuilding", false, Optional.empty(), "m1", "m2")))
-                .isZero();
-    }
-
-    @Test
-    void failsDuringPause() throws Exception {
-        Status running = status("leader", false, Optional.of("w1"), "m1", "m2");
-        Status paused = StatusExamples.paused(
-                running,
-                new PauseStatus(
-                        "w1",
-                        PauseView.Phase.PAUSED,
-                        Instant.parse("2026-11-26T01:04:05Z"),
-                        60_000,
-                        "",
-                        Optional.empty()));
-        assertThat(stepDown(paused)).isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("run `mfsha resume` to end the pause");
     }
 
     @Test
     void failsIfInvalidConfigurationWouldPreventRestart() throws Exception {
         Files.writeString(config, "LEASE_MILIS = 500\n", java.nio.file.StandardOpenOption.APPEND);
-        assertThat(stepDown(status(STANDBY_ROLE, true, Optional.of("m1"), "m1", "m2")))
-                .isEqualTo(ExitStatus.CONFIGURATION);
+        assertThat(stepDown(status(HEALTHY))).isEqualTo(ExitStatus.CONFIGURATION);
         assertThat(err.toString()).contains("did you mean LEASE_MILLIS?");
     }
 }

@@ -60,9 +60,9 @@ final class LeadershipTest {
     }
 
     @Test
-    void refusesToDiscardReplicaThatMayBeTheOnlyCopy() throws Exception {
+    void refusesReinitWithoutAnotherLeader() throws Exception {
         node = new CandidateFixture(root, Settings.DEFAULT);
-        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("may be the only copy");
+        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("keeps its replica");
         assertThatThrownBy(() -> node.replica.rollback().preview()).hasMessageContaining("not serving");
 
         node.takeOver();

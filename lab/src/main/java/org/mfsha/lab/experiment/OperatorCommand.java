@@ -73,7 +73,7 @@ enum OperatorCommand {
     private List<String> arguments(Topology topology) {
         return switch (this) {
             case SWITCHOVER -> List.of("switchover", "--force");
-            case STEP_DOWN -> List.of("step-down");
+            case STEP_DOWN -> List.of("step-down", "--agent-only");
             case MAINTENANCE -> List.of("maintenance", topology.leader(), "on");
             case PAUSE -> List.of("pause");
             case APPLY -> List.of("apply");

@@ -134,7 +134,7 @@ class ArchiveLabTest extends SharedClusterTests {
         }
 
         cluster.restoreSteadyState();
-        String undone = rollback.output().strip().replaceFirst("(?s).*--version ", "");
+        String undone = rollback.output().strip().replaceFirst("(?s).*--version ([0-9]+).*", "$1");
         Commands.Result undo = cluster.mfsha(standby, "rollback", "--yes", "--version", undone);
         assertThat(undo.exit()).as(undo.output()).isZero();
         assertThat(exists("tree")).isFalse();
@@ -202,14 +202,17 @@ class ArchiveLabTest extends SharedClusterTests {
 
         assertThat(cluster.mfsha(standby, "reinit", "--yes").exit()).isZero();
 
-        cluster.awaitHot(standby);
-        assertThat(cluster.log(standby).substring(start)).contains("downloading the metadata from " + leader);
-        assertThat(cluster.lab().host(standby).var("mfsha/archive")).isDirectoryContaining("glob:**-reinit");
+        assertThat(cluster.log(standby).substring(start))
+                .contains("building a replica from " + leader, "hot standby is loaded");
+        Await.until(
+                "the former replica to be archived",
+                TIMEOUT,
+                () -> cluster.log(standby).indexOf("moved a replaced replica", start) >= 0);
         cluster.restoreSteadyState();
         cluster.stopAgent("w1");
         cluster.stopAgent(leader);
         cluster.awaitStatus(standby, "no leader", status -> status.leader().isEmpty());
-        assertThat(cluster.mfsha(standby, "reinit", "--yes").output()).contains("may be the only copy");
+        assertThat(cluster.mfsha(standby, "reinit", "--yes").output()).contains("keeps its replica");
     }
 
     private boolean exists(String name) throws Exception {

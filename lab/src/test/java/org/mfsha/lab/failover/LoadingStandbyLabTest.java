@@ -16,6 +16,7 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
 
 /** Tests that a candidate keeps the second copy while it loads. A wrapper of mfsmaster makes the load last at will. */
 @RequiresLab
@@ -118,7 +119,10 @@ class LoadingStandbyLabTest {
         try (var workload = new ClientWorkload(cluster)) {
             long start = System.nanoTime();
             Files.createFile(hold);
-            assertThat(cluster.mfsha(second, "reinit", "--yes").exit()).isZero();
+            cluster.stopAgent(second);
+            Commands.run(
+                    "rm", "-r", cluster.lab().host(second).var("mfsha/replicas").toString());
+            cluster.lab().start(second);
             assertLoadingNodeLosesNothing(second, workload, start);
         }
     }

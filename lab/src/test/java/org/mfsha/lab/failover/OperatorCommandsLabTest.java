@@ -36,7 +36,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         assertSucceeded(
                 cluster.mfsha(WITNESS, "maintenance", standby, "on", "--reason", "new memory"),
                 standby + " is in maintenance mode",
-                "There is no other hot standby");
+                "WARNING: no node can take over");
         cluster.stopAgent(standby);
         cluster.lab().start(standby);
         cluster.awaitStatus(
@@ -49,12 +49,9 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         assertRefused(cluster.mfsha(leader, "switchover", standby), standby + " is not a hot standby");
 
         cluster.lab().powerOff(leader);
-        cluster.awaitStatus(
-                WITNESS,
-                "that there is no leader, and how to end maintenance mode",
-                status -> status.hasNoLeader("no-node-ready", "mfsha maintenance " + standby + " off"));
-
-        assertSucceeded(cluster.mfsha(WITNESS, "maintenance", standby, "off"), "has left maintenance mode");
+        Advice.forNode(cluster, WITNESS, standby, "maintenance").mentions("`mfsha maintenance " + standby + " off`");
+        assertThat(Advice.forCluster(cluster, WITNESS, "no-node-ready").follow(WITNESS, "maintenance"))
+                .contains("has left maintenance mode");
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         cluster.lab().powerOn(leader);
     }
@@ -109,7 +106,8 @@ class OperatorCommandsLabTest extends SharedClusterTests {
                 cluster.lab().host("client1").address() + " /",
                 "--yes");
         assertThat(cluster.lab().leader()).isEmpty();
-        assertSucceeded(cluster.mfsha(standby, "failover", "--yes"), standby + " is the leader in epoch");
+        assertThat(Advice.forNode(cluster, WITNESS, standby, "entries-missing").follow(standby, "failover", "--yes"))
+                .contains(standby + " is the leader in epoch");
         assertThat(cluster.awaitLeaderAbove(lostEpoch).node()).isEqualTo(standby);
         assertRefused(cluster.mfsha(standby, "failover", "--yes"), "so no failover is needed");
 
@@ -142,7 +140,9 @@ class OperatorCommandsLabTest extends SharedClusterTests {
         cluster.awaitNotReady(WITNESS, standby, "entries-missing", leader, "mfsha failover");
         assertThat(cluster.lab().leader()).isEmpty();
 
-        cluster.lab().powerOn(leader);
+        cluster.lab()
+                .powerOn(Advice.forNode(cluster, WITNESS, standby, "entries-missing")
+                        .value("bring back (\\w+)"));
         cluster.awaitLeaderAbove(epoch);
         assertThat(mount.resolve("without-the-standby")).isDirectory();
     }

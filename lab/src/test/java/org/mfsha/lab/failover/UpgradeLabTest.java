@@ -1,6 +1,7 @@
 package org.mfsha.lab.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
 
 import java.io.IOException;
@@ -9,7 +10,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,7 +40,7 @@ class UpgradeLabTest {
 
     @ParameterizedTest
     @CsvSource({"3, stable", "stable, testing"})
-    void rollingUpgradeCausesNoOutageAndRefusesSwitchoverToOlderVersion(String before, String after) throws Exception {
+    void rollingUpgradeCausesNoOutage(String before, String after) throws Exception {
         if (after.equals("testing")) {
             assumeThatCode(() -> MooseFs.version(after))
                     .as("Debian testing is available")
@@ -71,10 +75,12 @@ class UpgradeLabTest {
             cluster.expectIncident("cannot replay"); // The older mfsmaster follows a newer leader.
             switchTo(second);
             workload.assertNothingLostSince(startNanos);
-            cluster.awaitProblem(second, "standby-not-ready", first, newVersion);
-            assertThat(cluster.mfsha(second, "switchover", first))
-                    .as("a switchover to the node with the older mfsmaster must be refused")
-                    .returns(false, result -> result.exit() == 0);
+            if (oldMooseFs.version().major() < newMooseFs.version().major()) {
+                cluster.awaitProblem(second, "standby-not-ready", first, newVersion);
+                assertThat(cluster.mfsha(second, "switchover", first))
+                        .as("a switchover to the node with the older mfsmaster must be refused")
+                        .returns(false, result -> result.exit() == 0);
+            }
             assertThat(cluster.leader().node()).isEqualTo(second);
 
             cluster.lab().install(first, newMooseFs);
@@ -110,6 +116,98 @@ class UpgradeLabTest {
             assertThat(newMount.resolve("written-by-old-client")).hasContent(oldVersion);
             workload.assertNothingLostSince(chunkserverUpgradeStart);
         }
+    }
+
+    @Test
+    void olderStandbyWithSameFormatTakesOverFromPatchedLeaderAndServesPatchedPeers() throws Exception {
+        assumeThatCode(() -> MooseFs.version("testing"))
+                .as("Debian testing is available")
+                .doesNotThrowAnyException();
+        MooseFs unpatched = MooseFs.version("stable");
+        MooseFs patched = MooseFs.version("testing");
+        try (Cluster started = Cluster.start(Cluster.spec(), prepared -> {
+                    for (var host : prepared.lab().hosts()) {
+                        prepared.lab().install(host.name(), host.hasAgent() ? unpatched : patched);
+                    }
+                });
+                ClientWorkload workload = new ClientWorkload(started)) {
+            cluster = started;
+            String older = cluster.leader().node();
+            String newer = cluster.otherCandidate(older);
+            long start = System.nanoTime();
+            cluster.lab().install(newer, patched);
+            awaitRunning(newer, patched.version().toString());
+            assumeThat(Set.copyOf(awaitFormats(older)))
+                    .as("the metadata formats")
+                    .hasSize(1);
+            switchTo(newer);
+            awaitRunning(older, unpatched.version().toString());
+            cluster.awaitProblem(older, "moosefs-upgrade", "install " + patched.version() + " on " + older);
+            saveMetadata(newer);
+            assertThat(cluster.mfsha(older, "reinit", "--yes")).returns(0, Commands.Result::exit);
+            cluster.restoreSteadyState();
+            workload.awaitProgress();
+
+            long epoch = cluster.leader().epoch();
+            cluster.lab().powerOff(newer);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(older);
+            workload.assertNothingLostSince(start);
+        }
+    }
+
+    @Test
+    void failbackAvoidsVersionGapSwitchoverWarnsOfItAndInstallationClosesItWithoutLeader() throws Exception {
+        MooseFs oldMooseFs = MooseFs.version("3");
+        MooseFs newMooseFs = MooseFs.version("stable");
+        try (Cluster started = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> {
+            for (var host : prepared.lab().hosts()) {
+                prepared.lab().install(host.name(), oldMooseFs);
+            }
+            prepared.setOnCandidates("FAILBACK_SECONDS", "1");
+        })) {
+            cluster = started;
+            cluster.expectIncident(
+                    "cannot replay"); // The former leader may load its replica before it knows the new one.
+            cluster.awaitStatus("m1", "that it is the leader", AgentStatus::isLeader);
+            cluster.lab().install("m2", newMooseFs);
+            awaitRunning("m2", newMooseFs.version().toString());
+            String gap = "until MooseFS " + newMooseFs.version() + " is installed on m1";
+
+            assertThat(cluster.mfsha("m1", "member", "prefer", "m2")).returns(0, Commands.Result::exit);
+            cluster.awaitLog("m1", gap);
+            assertThat(cluster.leader().node()).isEqualTo("m1");
+            assertThat(cluster.mfsha("w1", "switchover", "--dry-run", "--force").output())
+                    .contains(gap)
+                    .doesNotContain("could take over again");
+            assertThat(cluster.mfsha("w1", "switchover", "--force").output()).contains("m2 is the leader", gap);
+            Files.createDirectory(cluster.lab().mount("client1").resolve("kept"));
+            long epoch = cluster.leader().epoch();
+            cluster.lab().powerOff("m2");
+
+            Advice.forCluster(cluster, "w1", "no-node-ready");
+            cluster.awaitProblem("w1", "standby-not-ready", "m1", "install MooseFS " + newMooseFs.version());
+            cluster.lab().install("m1", newMooseFs);
+
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo("m1");
+            try (var mount = cluster.lab().mountTemporarily("client1")) {
+                assertThat(mount.path().resolve("kept")).isDirectory();
+            }
+        }
+    }
+
+    /** Waits until both candidates report the format of their metadata. */
+    private List<String> awaitFormats(String host) throws Exception {
+        Pattern member = Pattern.compile("\"metadataFormat\" *: *\"(\\w+)");
+        return Await.value(
+                "the metadata formats",
+                TIMEOUT,
+                () -> Optional.of(member.matcher(
+                                        cluster.mfsha(host, "status", "--json").output())
+                                .results()
+                                .map(match -> match.group(1))
+                                .toList())
+                        .filter(formats -> formats.size() == 2));
     }
 
     private void upgrade(String host, String program, MooseFs newMooseFs) throws Exception {

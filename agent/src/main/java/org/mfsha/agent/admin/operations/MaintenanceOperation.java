@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.operations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookType;
@@ -26,26 +25,22 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
     private final CoreClient core;
     private final SwitchoverOperation switchover;
     private final Optional<HookService> hooks;
-    private final BooleanSupplier hasHotStandby;
 
     /**
      * @param maintenance empty on a witness
      * @param hooks the operator's hooks, which can veto maintenance mode
-     * @param hasHotStandby returns whether another reachable node could take over
      */
     public MaintenanceOperation(
             Supplier<ClusterConfig> cluster,
             Optional<Maintenance> maintenance,
             CoreClient core,
             SwitchoverOperation switchover,
-            Optional<HookService> hooks,
-            BooleanSupplier hasHotStandby) {
+            Optional<HookService> hooks) {
         this.cluster = cluster;
         this.maintenance = maintenance;
         this.core = core;
         this.switchover = switchover;
         this.hooks = hooks;
-        this.hasHotStandby = hasHotStandby;
     }
 
     @Override
@@ -95,10 +90,7 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
         return switchoverResult + self()
                 + " is in maintenance mode: it still replicates and votes, but will "
                 + "not become the leader until you run `mfsha maintenance "
-                + self() + " off`"
-                + (hasHotStandby.getAsBoolean() || !switchoverResult.isEmpty()
-                        ? ""
-                        : ". There is no other hot standby: if the leader fails now, no node can take over");
+                + self() + " off`";
     }
 
     private String disable(Maintenance local) throws IOException {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.CoreClient;
@@ -18,6 +19,9 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigReader;
@@ -38,11 +42,10 @@ import org.mfsha.linux.BootClock;
 public final class MemberOperation implements RoutedOperation<Api.MemberChange, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RESEND_INTERVAL = Duration.ofMillis(100);
-    private static final int MIN_NODES = 3;
 
     private final Members members;
     private final PeerFilter peerFilter;
-    private final PeerTable peers;
+    private final Supplier<RiskRule> rule;
     private final PeerTable nonMembers;
     private final CoreClient core;
     private final VoterTable voterTable;
@@ -52,14 +55,14 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     public MemberOperation(
             Members members,
             PeerFilter peerFilter,
-            PeerTable peers,
+            Supplier<RiskRule> rule,
             PeerTable nonMembers,
             CoreClient core,
             VoterTable voterTable,
             BiConsumer<NodeId, Message> send) {
         this.members = members;
         this.peerFilter = peerFilter;
-        this.peers = peers;
+        this.rule = rule;
         this.nonMembers = nonMembers;
         this.core = core;
         this.voterTable = voterTable;
@@ -231,33 +234,16 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             throw new OperationException(node.name() + " is the leader: run `mfsha switchover` first, then try again");
         }
         List<Node> after = nodes().stream().filter(other -> !other.equals(node)).toList();
-        List<Node> voters = voters(after);
-        if (node.kind().votes()
-                && isReachable(node)
-                && voters.size() < MIN_NODES) { // Removing an unreachable node does not reduce fault tolerance.
-            throw new OperationException("only " + names(voters.stream()) + " would remain, and a cluster of "
-                    + voters.size() + " nodes cannot tolerate a failure: add another node first");
-        }
-        boolean hot = isHot(node);
-        if (hot && after.stream().noneMatch(this::isHot)) {
-            throw new OperationException(node.name() + " is the only hot standby, so no node could take over "
-                    + "without it: wait for another hot standby, or add one");
+        // A removal is permanent, so it must not take away any protection.
+        List<Risk> lost = rule.get().risksOf(new Disruption.Removal(node.name())).stream()
+                .filter(Risk::caused)
+                .toList();
+        if (!lost.isEmpty()) {
+            throw new OperationException("without " + node.name() + ", " + Risk.describe(lost)
+                    + ": add another node first, and wait until all nodes are ready");
         }
         return changeMembership(after, node.name(), "removed", dryRun, progress)
                 + (dryRun ? "" : ". If its agent is running, stop it with `systemctl disable --now mfsha`");
-    }
-
-    private boolean isReachable(Node node) {
-        return peers.of(new NodeId(node.name()))
-                .filter(PeerTable.LastSeen::isReachable)
-                .isPresent();
-    }
-
-    private boolean isHot(Node node) {
-        return peers.of(new NodeId(node.name()))
-                .filter(PeerTable.LastSeen::isReachable)
-                .filter(peer -> peer.status().hot())
-                .isPresent();
     }
 
     private String changeMembership(

@@ -1,31 +1,38 @@
 package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.core.election.Coordinator;
 
-/** Predicts and awaits the second copy of acknowledged changes around a switchover away from this node. Thread-safe. */
+/** Applies the {@link RiskRule} before and after a switchover away from this node. Thread-safe. */
 public final class Protection {
     /** Covers a former leader that has to copy its changelog. Short enough for the timeout of the command. */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    /** The status also depends on heartbeats, which do not change the core's view. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** The benchmarked bound, which applies until this node has measured a switchover. */
     private static final Duration USUAL_GAP = Duration.ofSeconds(2);
 
     private final CurrentView view;
-    private final Supplier<SynchronousStandbys.Mode> mode;
+    private final Supplier<RiskRule> rule;
     private final Supplier<Duration> loadTime;
 
     /** Creates an instance; {@code loadTime} supplies how long this node took to load the metadata. */
-    public Protection(CurrentView view, Supplier<SynchronousStandbys.Mode> mode, Supplier<Duration> loadTime) {
+    public Protection(CurrentView view, Supplier<RiskRule> rule, Supplier<Duration> loadTime) {
         this.view = view;
-        this.mode = mode;
+        this.rule = rule;
         this.loadTime = loadTime;
     }
 
@@ -33,15 +40,26 @@ public final class Protection {
         return !view.synchronousNodes().isEmpty();
     }
 
+    /** Returns the protections that a switchover would take away for longer than a standby needs to load. */
+    List<Risk> lostBySwitchover(String successor) {
+        return rule.get().risksOf(new Disruption.Switchover(successor)).stream()
+                .filter(Risk::caused)
+                .toList();
+    }
+
     /** Returns the sentences that follow the result of a dry run. */
-    String forecast() {
+    String forecast(String successor) {
         Duration gap = view.protection().lastSwitchoverGap().orElse(USUAL_GAP);
-        return (isActive()
-                        ? ".\nFor up to " + seconds(gap) + " s afterwards, "
-                                + SynchronousStatus.withoutStandby(mode.get())
-                        : "")
-                + ".\nThis node could take over again after about " + seconds(loadTime.get())
-                + " s, as long as it last took to load the metadata.";
+        List<Risk> lost = lostBySwitchover(successor);
+        return (isActive() ? ".\nFor up to " + seconds(gap) + " s afterwards, " + withoutStandby() : "")
+                + (lost.isEmpty()
+                        ? ".\nThis node could take over again after about " + seconds(loadTime.get())
+                                + " s, as long as it last took to load the metadata."
+                        : ".\nWARNING: afterwards, " + Risk.describe(lost) + ".");
+    }
+
+    private String withoutStandby() {
+        return SynchronousStatus.withoutStandby(rule.get().strict());
     }
 
     private static long seconds(Duration time) {
@@ -49,17 +67,23 @@ public final class Protection {
     }
 
     /**
-     * Waits until the new leader has a synchronous standby.
+     * Waits until the new leader's changes have a second copy.
      *
      * @param electedAtNanos the time of its election, from {@link System#nanoTime}
      */
     void await(TakeoverRecord takeover, long electedAtNanos, Consumer<String> progress) throws OperationException {
         progress.accept(takeover.leader() + " is serving; waiting for a second copy of its changes");
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         try {
-            if (!view.await(latest -> latest.leaderEpoch() >= takeover.epoch() && isActive(), TIMEOUT)) {
-                throw new OperationException(takeover.leader() + " is the leader, but has no synchronous standby after "
-                        + TIMEOUT.toSeconds() + " s, so " + SynchronousStatus.withoutStandby(mode.get())
-                        + ": see `mfsha status`");
+            Coordinator.View seen = view.get();
+            while (!rule.get().hasSecondCopy(takeover.epoch())) {
+                if (System.nanoTime() - deadline >= 0) {
+                    throw new OperationException(takeover.leader() + " is the leader, but has no synchronous standby"
+                            + " after " + TIMEOUT.toSeconds() + " s, so " + withoutStandby() + ": see `mfsha status`");
+                }
+                var inSync = seen.inSync();
+                view.await(latest -> !latest.inSync().equals(inSync), POLL_INTERVAL);
+                seen = view.get();
             }
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();

@@ -1,14 +1,19 @@
 package org.mfsha.agent.admin.operations;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Disruption;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.core.NodeId;
 import org.mfsha.linux.BootClock;
 
@@ -16,22 +21,24 @@ import org.mfsha.linux.BootClock;
  * Requests a restart permit from the leader ({@link RestartPermits}), for {@code mfsha step-down}. A node may also
  * restart if there is no leader or the cluster is paused, because no node can grant a permit then.
  */
-public final class RestartPermitOperation implements RoutedOperation<Api.Empty, PermitDecision> {
+public final class RestartPermitOperation implements RoutedOperation<Api.Restart, PermitDecision> {
     /** An election that has not finished within this time is not expected to finish. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeId self;
     private final CurrentView view;
     private final RestartPermits permits;
+    private final Supplier<RiskRule> rule;
 
-    public RestartPermitOperation(NodeId self, CurrentView view, RestartPermits permits) {
+    public RestartPermitOperation(NodeId self, CurrentView view, RestartPermits permits, Supplier<RiskRule> rule) {
         this.self = self;
         this.view = view;
         this.permits = permits;
+        this.rule = rule;
     }
 
     @Override
-    public NodeId targetNode(Api.Empty request) throws OperationException {
+    public NodeId targetNode(Api.Restart request) throws OperationException {
         return leader().orElse(self);
     }
 
@@ -41,20 +48,30 @@ public final class RestartPermitOperation implements RoutedOperation<Api.Empty, 
     }
 
     @Override
-    public PermitDecision run(Api.Empty request, Caller caller) throws OperationException {
+    public PermitDecision run(Api.Restart request, Caller caller) throws OperationException {
         String node = caller.origin();
         boolean noPermitNeeded =
                 view.get().leader().isEmpty() || view.get().pause().isPresent();
-        return noPermitNeeded && node.equals(self.name()) ? PermitDecision.GRANTED : requestPermit(node);
+        return noPermitNeeded && node.equals(self.name()) ? PermitDecision.GRANTED : requestPermit(node, request);
     }
 
-    private PermitDecision requestPermit(String node) throws OperationException {
+    private PermitDecision requestPermit(String node, Api.Restart request) throws OperationException {
         OptionalLong since = view.leaderSinceNanos();
         return since.isEmpty()
                 ? PermitDecision.deferred(self + " is no longer the leader")
-                : permits.request(node, since.getAsLong(), BootClock.nanos())
+                : permits.request(node, lostQuorum(node, request), since.getAsLong(), BootClock.nanos())
                         .map(PermitDecision::deferred)
                         .orElse(PermitDecision.GRANTED);
+    }
+
+    /** The command applies the rule too, but only the leader knows whose votes reach it. */
+    private List<Risk> lostQuorum(String node, Api.Restart request) {
+        if (request.allowOutage().orElse(false)) {
+            return List.of();
+        }
+        return rule.get().risksOf(new Disruption.Stop(node)).stream()
+                .filter(risk -> risk.kind() == Risk.Kind.QUORUM)
+                .toList();
     }
 
     private Optional<NodeId> leader() throws OperationException {

@@ -1,14 +1,15 @@
 package org.mfsha.agent.admin.operations;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
 
 /**
@@ -46,10 +47,12 @@ public final class RestartPermits {
      * Grants a restart permit to a node if it is that node's turn.
      *
      * @param leaderSinceNanos the time at which this node became the leader
+     * @param outages the outages that the node's restart would cause now. They count only when it is the node's turn,
+     *     because they may end when another node has restarted
      * @return the reason why the node has to wait; empty if the permit is granted
-     * @throws OperationException if the quorum depends on the node, which waiting does not change
+     * @throws OperationException if it is the node's turn and there is an outage
      */
-    public synchronized Optional<String> request(String node, long leaderSinceNanos, long nowNanos)
+    public synchronized Optional<String> request(String node, List<Risk> outages, long leaderSinceNanos, long nowNanos)
             throws OperationException {
         String self = cluster.get().self().name();
         if (!node.equals(self)) {
@@ -67,7 +70,9 @@ public final class RestartPermits {
         if (node.equals(self) && nowNanos - lastPeerRequestNanos < MAX_RETRY_INTERVAL_NANOS) {
             return Optional.of("the leader restarts last, because each switchover briefly delays clients");
         }
-        requireQuorumWithout(node);
+        if (!outages.isEmpty()) {
+            throw new OperationException(Risk.refusal(outages));
+        }
         latest = Optional.of(
                 new Permit(node, reachablePeer(node).map(LastSeen::session).orElse(0L), nowNanos));
         return Optional.empty();
@@ -91,21 +96,6 @@ public final class RestartPermits {
     private static boolean isReady(LastSeen peer) {
         Role role = peer.status().role();
         return peer.status().hot() || role == Role.WITNESS || role == Role.REMOTE || role == Role.MAINTENANCE;
-    }
-
-    private void requireQuorumWithout(String node) throws OperationException {
-        ClusterConfig current = cluster.get();
-        var others = current.voters().stream()
-                .map(Node::name)
-                .filter(name -> !name.equals(node))
-                .filter(name -> name.equals(current.self().name())
-                        || reachablePeer(name).filter(LastSeen::settingsMatch).isPresent())
-                .toList();
-        if (!current.isExternal() && others.size() < current.quorumSize()) {
-            throw new OperationException("the quorum depends on this node: without it, only "
-                    + String.join(", ", others) + " of the " + current.voters().size()
-                    + " nodes could vote, but a quorum requires " + current.quorumSize());
-        }
     }
 
     private Optional<LastSeen> reachablePeer(String node) {

@@ -17,6 +17,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -105,15 +106,20 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         if (request.dryRun()) {
             return dryRun(target, request.force());
         }
-        TakeoverRecord takeover = switchOver(target, request.force(), caller::progress);
+        Outcome outcome = switchOver(target, request.force(), caller::progress);
+        TakeoverRecord takeover = outcome.takeover();
         long millis = Duration.between(
                         takeover.startedAt(), takeover.listeningAt().orElseThrow())
                 .toMillis();
         return describe(takeover)
                 + (caller.wantsProgress()
                         ? "; its mfsmaster was serving " + millis + " ms after the takeover started"
-                        : "");
+                        : "")
+                + (outcome.lost().isEmpty() ? "" : "\nWARNING: " + Risk.describe(outcome.lost()));
     }
+
+    /** A completed switchover, and the protections that it has taken away. */
+    private record Outcome(TakeoverRecord takeover, List<Risk> lost) {}
 
     private static String describe(TakeoverRecord takeover) {
         return takeover.leader() + " is the leader in epoch " + takeover.epoch();
@@ -155,7 +161,8 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
 
     /**
      * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still
-     * running. The outcome is logged. A degraded target is refused.
+     * running. The outcome is logged. A degraded target is refused, and so is one from
+     * which no node could take over: only the operator decides to open such a gap.
      *
      * @param precondition checked first, in the background
      * @param permit checked last, when nothing else can refuse the switchover
@@ -165,6 +172,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             Workers.startVirtual("failback", () -> {
                 try {
                     precondition.check();
+                    refuseIfProtectionIsLost(target);
                     LOG.log(Level.INFO, "failback: switching over to {0}, which has a higher priority", target);
                     switchOver(Optional.of(target), false, _ -> {}, permit);
                 } catch (OperationException e) {
@@ -176,9 +184,16 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         }
     }
 
+    private void refuseIfProtectionIsLost(NodeId target) throws OperationException {
+        List<Risk> lost = protection.lostBySwitchover(target.name());
+        if (!lost.isEmpty()) {
+            throw new OperationException("afterwards, " + Risk.describe(lost) + "; `mfsha switchover` accepts that");
+        }
+    }
+
     /** Switches over to the best available standby, so that this node can enter maintenance mode. */
     String switchToAnyStandby(Consumer<String> progress) throws OperationException {
-        return describe(switchOver(Optional.empty(), false, progress));
+        return describe(switchOver(Optional.empty(), false, progress).takeover());
     }
 
     /**
@@ -200,16 +215,15 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             refuseIfDegraded(successor);
         }
         runVetoHooks(target);
-        return self + " would switch over to " + successor + " now" + protection.forecast();
+        return self + " would switch over to " + successor + " now" + protection.forecast(successor);
     }
 
-    private TakeoverRecord switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
+    private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
             throws OperationException {
         return switchOver(target, force, progress, () -> {});
     }
 
-    private TakeoverRecord switchOver(
-            Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
+    private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
             throws OperationException {
         if (!force && target.isPresent()) {
             refuseIfDegraded(target.get().name());
@@ -217,9 +231,10 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             refuseIfDegraded(successor(target, "switchover refused: "));
         }
         runVetoHooks(target);
-        awaitReplay(target, progress);
+        String successor = awaitReplay(target, progress).name();
         awaitSettledReload();
         permit.check();
+        List<Risk> lost = protection.lostBySwitchover(successor);
         boolean wasProtected = protection.isActive();
         progress.accept("starting within one second, timed to the chunkservers' reconnect interval");
         awaitStartTime();
@@ -232,13 +247,14 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         if (wasProtected) {
             protection.await(takeover, electedAt, progress);
         }
-        return takeover;
+        return new Outcome(takeover, lost);
     }
 
-    /** Waits, while clients are still served, until the successor has replayed the current entries. */
-    private void awaitReplay(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
+    /** Waits, while clients are still served, until the successor has replayed the current entries, and returns it. */
+    private NodeId awaitReplay(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
         var successor = new NodeId(successor(target, "switchover refused: "));
         awaitReplay(successor, REPLAY_TIMEOUT, progress);
+        return successor;
     }
 
     void awaitReplay(NodeId successor, Duration timeout, Consumer<String> progress) throws OperationException {

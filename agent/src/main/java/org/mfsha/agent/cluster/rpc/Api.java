@@ -54,6 +54,7 @@ public final class Api {
     public static final OperationType<Empty, SkipState> SKIP_NEXT_ENTRY =
             ofRecord("skip-next-entry", Empty.class, SkipState.class);
     public static final OperationType<Reinit, String> REINIT = ofText("reinit", Reinit.class);
+    public static final OperationType<Empty, String> REINIT_STATE = ofText("reinit-state", Empty.class);
     public static final OperationType<Empty, RollbackPreview> ROLLBACK_PREVIEW =
             ofRecord("rollback-preview", Empty.class, RollbackPreview.class);
     public static final OperationType<Rollback, RollbackState> ROLLBACK =
@@ -76,8 +77,8 @@ public final class Api {
     public static final OperationType<AddMember, String> MEMBER_ADD = ofText("member-add", AddMember.class);
     public static final OperationType<RemoveMember, String> MEMBER_REMOVE = ofText("member-remove", RemoveMember.class);
     public static final OperationType<PreferMember, String> MEMBER_PREFER = ofText("member-prefer", PreferMember.class);
-    public static final OperationType<Empty, PermitDecision> RESTART_PERMIT =
-            ofRecord("restart-permit", Empty.class, PermitDecision.class);
+    public static final OperationType<Restart, PermitDecision> RESTART_PERMIT =
+            ofRecord("restart-permit", Restart.class, PermitDecision.class);
     public static final OperationType<Verify, VerificationRun> VERIFY =
             ofRecord("verify", Verify.class, VerificationRun.class);
     public static final OperationType<ReadSettings, MasterSettings> SETTINGS =
@@ -223,6 +224,13 @@ public final class Api {
      * @param dryRun whether only to report what would happen
      */
     public record RemoveMember(String node, boolean dryRun) implements MemberChange {}
+
+    /**
+     * Requests a restart permit.
+     *
+     * @param allowOutage whether to grant it even if the quorum is lost; empty in release 0.2.0
+     */
+    public record Restart(Optional<Boolean> allowOutage) {}
 
     /**
      * The reply to a request for a restart permit.

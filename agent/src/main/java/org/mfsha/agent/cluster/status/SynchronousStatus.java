@@ -3,7 +3,6 @@ package org.mfsha.agent.cluster.status;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.core.replica.SynchronousStandbys;
 
 /**
  * The state of synchronous replication, in which a change is acknowledged to clients only after the synchronous
@@ -28,9 +27,7 @@ public record SynchronousStatus(
     }
 
     /** Returns a clause for the operator that describes the effect of having no synchronous standby. */
-    public static String withoutStandby(SynchronousStandbys.Mode mode) {
-        return mode == SynchronousStandbys.Mode.STRICT
-                ? "all clients wait (SYNCHRONOUS = strict)"
-                : "new changes have no second copy";
+    public static String withoutStandby(boolean strict) {
+        return strict ? "all clients wait (SYNCHRONOUS = strict)" : "new changes have no second copy";
     }
 }

@@ -407,12 +407,15 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return takeoverEntries.checkpointForRealSizes();
     }
 
-    /** Records that the serving master has saved the {@link #checkpointForRealSizes}. */
+    /**
+     * Records that this standby should be replaced: the serving master has saved the {@link #checkpointForRealSizes},
+     * or the operator has requested it.
+     */
     public void markSuperseded() {
         superseded = true;
     }
 
-    /** Returns whether a new standby would have more accurate real sizes than this one. */
+    /** Returns whether {@link #markSuperseded} was called. */
     public boolean isSuperseded() {
         return superseded;
     }

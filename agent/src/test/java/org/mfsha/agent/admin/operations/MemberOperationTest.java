@@ -27,6 +27,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
@@ -58,7 +59,6 @@ final class MemberOperationTest {
     @TempDir
     private Path directory;
 
-    private final PeerTable peers = new PeerTable();
     private final PeerTable nonMembers = new PeerTable();
     private Path file;
     private Config config;
@@ -90,7 +90,7 @@ final class MemberOperationTest {
         return new MemberOperation(
                 members,
                 filter,
-                peers,
+                () -> RiskExamples.rule("self leader, m1 standby hot, m2 standby hot"),
                 nonMembers,
                 new CoreClient(new EventQueue(), new CurrentView(view)),
                 new VoterTable(),
@@ -123,8 +123,8 @@ final class MemberOperationTest {
     void refusesInvalidChangesWithRemedy() {
         assertRefused(remove("m9"), "unknown node m9; the cluster nodes are m1, m2, self");
         assertRefused(remove("self"), "`mfsha switchover` first");
-        peers.accept(new NodeId("m2"), 1, PeerStatuses.of(Role.STANDBY, START), true);
-        assertRefused(remove("m2"), "a cluster of 2 nodes cannot tolerate a failure: add another node first");
+
+        assertRefused(remove("m2"), "(too few nodes could vote): add another node first");
         assertRefused(add("m3", "127.0.0.3"), "m2@127.0.0.3 already uses that address");
         assertRefused(add("m2", "127.0.0.3+127.0.0.2"), "m1@127.0.0.2 already uses that address");
         assertRefused(add("m3", "fd00::3"), "must have an IPv4 address");

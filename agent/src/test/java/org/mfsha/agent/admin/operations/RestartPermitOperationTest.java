@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
@@ -16,6 +17,7 @@ import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.transport.RemoteException;
 import org.mfsha.agent.replication.LogFetchClient;
 import org.mfsha.core.NodeId;
@@ -29,14 +31,14 @@ final class RestartPermitOperationTest {
                     throw new IllegalStateException("only the leader may grant a restart permit");
                 },
                 new PeerTable());
-        return new RestartPermitOperation(node, view, permits);
+        return new RestartPermitOperation(node, view, permits, () -> RiskExamples.rule("m1 leader"));
     }
 
     private static PermitDecision requestPermit(LogFetchClient.RequestSender sender) throws OperationException {
         var self = new NodeId("m2");
         RestartPermitOperation operation = operation(self, new CurrentView(Views.following(Views.SELF.name())));
         return new OperationRouter(self, sender, new OperationTable())
-                .route(Api.RESTART_PERMIT, operation, Api.EMPTY, Caller.LOCAL);
+                .route(Api.RESTART_PERMIT, operation, new Api.Restart(Optional.empty()), Caller.LOCAL);
     }
 
     /** Returns the reply of a node that has just lost the leadership. */

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -46,11 +47,14 @@ final class RestartPermitsTest {
     }
 
     private void assertGranted(String node) throws OperationException {
-        assertThat(permits.request(node, leaderSince, now)).isEmpty();
+        assertThat(permits.request(node, List.of(), leaderSince, now)).isEmpty();
     }
 
     private void assertMustWait(String node, String reason) throws OperationException {
-        assertThat(permits.request(node, leaderSince, now)).get().asString().contains(reason);
+        assertThat(permits.request(node, List.of(), leaderSince, now))
+                .get()
+                .asString()
+                .contains(reason);
     }
 
     @Test
@@ -100,19 +104,17 @@ final class RestartPermitsTest {
     }
 
     @Test
-    void refusesPermitIfQuorumDependsOnNode() {
-        var isolated = new RestartPermits(() -> CLUSTER, new PeerTable());
-        assertThatThrownBy(() -> isolated.request("w1", leaderSince, now))
+    void refusesPermitBecauseOfOutageOnlyWhenItIsTheNodesTurn() throws OperationException {
+        List<Risk> outages = List.of(new Risk(Risk.Kind.QUORUM, true, "the quorum would be lost"));
+        assertThatThrownBy(() -> permits.request("w1", outages, leaderSince, now))
                 .isInstanceOf(OperationException.class)
-                .hasMessageContaining("only m1 of the 3 nodes could vote, but a quorum requires 2");
-    }
+                .hasMessageContaining("the quorum would be lost");
 
-    @Test
-    void doesNotCountNodeWithOtherElectionSettingsTowardsQuorum() {
-        peers.accept(new NodeId("w1"), 2, PeerStatuses.of(Role.WITNESS, POSITION), false);
-
-        assertThatThrownBy(() -> permits.request("m2", leaderSince, now))
-                .hasMessageContaining("only m1 of the 3 nodes");
+        assertGranted("m2");
+        assertThat(permits.request("w1", outages, leaderSince, now))
+                .get()
+                .asString()
+                .contains("m2 holds");
     }
 
     @Test

@@ -35,10 +35,10 @@ import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
-import org.mfsha.core.replica.SynchronousStandbys.Mode;
 
 /** Tests refused and failed switchovers, including vetoes by hooks. Successful switchovers are tested in the lab. */
 final class SwitchoverOperationTest {
@@ -73,7 +73,9 @@ final class SwitchoverOperationTest {
                 (_, _, _) -> --replayPolls < 0,
                 health,
                 new Protection(
-                        new CurrentView(Views.leading(LeaderStage.SERVING)), () -> Mode.ON, () -> Duration.ZERO));
+                        new CurrentView(Views.leading(LeaderStage.SERVING)),
+                        () -> RiskExamples.rule("self leader, m2 standby hot, w1 witness"),
+                        () -> Duration.ZERO));
     }
 
     @AfterEach

@@ -1,0 +1,47 @@
+package org.mfsha.agent.cli;
+
+import java.io.PrintWriter;
+import java.time.Duration;
+
+/** Paces a command that polls for a state of other hosts, and prints what it is waiting for. Not thread-safe. */
+final class Polling {
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private final PrintWriter out;
+    private final Duration timeout;
+    private final long startNanos = System.nanoTime();
+    private String printed = "";
+
+    Polling(PrintWriter out, Duration timeout) {
+        this.out = out;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Prints a message unless it is the same as the previous one, and waits until the next poll is due.
+     *
+     * @throws CommandException with that message, if the timeout has elapsed
+     */
+    void pause(String message) throws CommandException {
+        if (System.nanoTime() - startNanos > timeout.toNanos()) {
+            throw new CommandException(
+                    ExitStatus.FAILED, "gave up after " + timeout.toMinutes() + " minutes: " + message);
+        }
+        if (!message.equals(printed)) {
+            out.println(message);
+            out.flush();
+            printed = message;
+        }
+        pause();
+    }
+
+    /** Waits until the next poll is due. */
+    void pause() throws CommandException {
+        try {
+            Thread.sleep(INTERVAL);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CommandException(ExitStatus.FAILED, "the command was interrupted");
+        }
+    }
+}

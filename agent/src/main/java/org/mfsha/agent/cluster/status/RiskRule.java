@@ -1,0 +1,297 @@
+package org.mfsha.agent.cluster.status;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.mfsha.agent.cluster.status.Risk.Kind;
+import org.mfsha.core.NodeKind;
+import org.mfsha.moosefs.wire.MasterRelease;
+
+/**
+ * Decides what a planned change leaves of the service, the quorum, the failover, the second copy of the metadata and
+ * the chunk copies. No command has a rule of its own for this. Pure and immutable.
+ *
+ * <p>The input is a {@link Status}, so that a command can apply the rule while the agent still runs the previous
+ * release, as it does during a package upgrade.
+ *
+ * @param external whether an external failover manager elects the leader, which needs no quorum
+ * @param strict whether {@code SYNCHRONOUS} is {@code strict}
+ */
+public record RiskRule(Status status, boolean external, boolean strict) {
+    /** The roles in which a node's mfsmaster is serving, is about to serve, or may resume serving. */
+    private static final Set<Role> ACTIVE_ROLES = Set.of(Role.LEADER, Role.SUSPENDED, Role.DOWN, Role.PREPARING);
+
+    /** The roles of a candidate that may become the leader once it is ready. */
+    private static final Set<Role> WAITING_ROLES = Set.of(Role.STANDBY, Role.REBUILDING);
+
+    /** The reasons for a missing leader that an election can end. */
+    private static final Set<NoLeaderId> BEFORE_ELECTION =
+            Set.of(NoLeaderId.PAUSED, NoLeaderId.NO_NODE_READY, NoLeaderId.ELECTION);
+
+    /** Returns what the cluster would lack after a disruption, outages first. Empty if it would lack nothing. */
+    public List<Risk> risksOf(Disruption disruption) {
+        if (hasProblem(ProblemId.NODE_REMOVED)) {
+            return List.of(); // The status is that of a node which is not a member.
+        }
+        Layout before = layout();
+        Layout after = before.after(disruption, status.pause().isEmpty());
+        List<Risk> risks = new ArrayList<>();
+        masterRisk(disruption, after).ifPresent(message -> risks.add(new Risk(Kind.MASTER, true, message)));
+        if (!external && before.spareVotes() >= 0 && after.spareVotes() < 0 && needsQuorum(after)) {
+            risks.add(new Risk(Kind.QUORUM, true, after.describeVotes()));
+        }
+        if (disruption instanceof Disruption.Stop(String node, long chunks) && chunks > 0) {
+            risks.add(new Risk(
+                    Kind.CHUNK_COPIES,
+                    true,
+                    chunks + " chunks have only one of their copies, which may be on the chunkserver of " + node));
+        }
+        boolean serves = after.leader().isPresent() && (external || after.spareVotes() >= 0);
+        if (serves) {
+            secondCopyRisk(before, after).ifPresent(risks::add);
+            failoverRisk(before, after).ifPresent(risks::add);
+        }
+        return List.copyOf(risks);
+    }
+
+    /**
+     * Returns whether a candidate other than the leader stores the leader's metadata now. A command that has started
+     * an epoch checks this before it reports success.
+     *
+     * @param epoch the epoch that the command has started
+     */
+    public boolean hasSecondCopy(long epoch) {
+        boolean synchronous =
+                !external && status.synchronous().isPresent() && !hasProblem(ProblemId.SYNCHRONOUS_FAILED);
+        if (synchronous) {
+            return status.epoch() >= epoch && !synchronousStandbys().isEmpty();
+        }
+        return otherCandidates().stream()
+                .flatMap(node -> node.position().stream())
+                .anyMatch(position -> position.epoch() >= epoch);
+    }
+
+    /** Returns the reachable candidates other than the leader. Without one, a second copy cannot arise. */
+    public List<NodeStatus> otherCandidates() {
+        return status.nodes().stream()
+                .filter(node -> isCandidate(node) && node.reachable() && !isLeader(node.name()))
+                .toList();
+    }
+
+    private Optional<String> masterRisk(Disruption disruption, Layout after) {
+        return switch (disruption) {
+            case Disruption.Stop(String node, long _)
+            when isLeader(node) ->
+                after.leader().isPresent()
+                        ? Optional.empty()
+                        : Optional.of(node + " is the leader, and no hot standby is available to take over");
+            case Disruption.Stop(String node, long _) -> whyNeeded(node);
+            case Disruption.Maintenance(String node) when status.leader().isEmpty() -> whyNeeded(node);
+            default -> Optional.empty();
+        };
+    }
+
+    /** Returns why a node other than the leader may be the next one to serve. */
+    private Optional<String> whyNeeded(String name) {
+        for (NodeStatus node : status.nodes()) {
+            if (node.name().equals(name) && ACTIVE_ROLES.contains(node.role())) {
+                return Optional.of(name + " may be about to serve, as its role is "
+                        + node.role().label());
+            }
+            if (node.name().equals(name) && node.hot() && status.leader().isEmpty() && hasServed()) {
+                return Optional.of("there is no leader, and " + name + " is a hot standby that may have to take over");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** A cluster that is being set up or taken down has no candidate that could use a quorum. */
+    private boolean needsQuorum(Layout after) {
+        boolean mayElect = hasServed()
+                && status.noLeaderId().map(BEFORE_ELECTION::contains).orElse(true);
+        boolean hasCandidate = after.members().stream()
+                .filter(Member::votes)
+                .map(member -> member.node().role())
+                .anyMatch(role -> ACTIVE_ROLES.contains(role) || WAITING_ROLES.contains(role));
+        return status.leader().isPresent() || (mayElect && hasCandidate);
+    }
+
+    private Optional<Risk> secondCopyRisk(Layout before, Layout after) {
+        if (after.hasStandby(Member::stores)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Risk(
+                strict ? Kind.STRICT_COPY : Kind.SECOND_COPY,
+                before.hasStandby(Member::stores),
+                SynchronousStatus.withoutStandby(strict)));
+    }
+
+    private Optional<Risk> failoverRisk(Layout before, Layout after) {
+        boolean lacksStandby = !after.hasStandby(Member::hot);
+        boolean lacksVotes = !external && after.spareVotes() < 1;
+        if (!lacksStandby && !lacksVotes) {
+            return Optional.empty();
+        }
+        boolean caused = (lacksStandby && before.hasStandby(Member::hot)) || (lacksVotes && before.spareVotes() >= 1);
+        String detail = lacksStandby ? after.describeVersionGap() : " (too few nodes could vote)";
+        return Optional.of(new Risk(Kind.FAILOVER, caused, "no node can take over from the leader" + detail));
+    }
+
+    private Layout layout() {
+        List<Member> members = new ArrayList<>();
+        for (NodeStatus node : status.nodes()) {
+            if (!node.isRemote()) {
+                boolean votes = node.reachable() && node.settingsMatch().orElse(true);
+                boolean hot = votes && node.hot();
+                // A hot standby has caught up, so it becomes synchronous within moments.
+                members.add(new Member(
+                        node, votes, hot, hot || synchronousStandbys().contains(node.name())));
+            }
+        }
+        return new Layout(status.leader(), members);
+    }
+
+    private List<String> synchronousStandbys() {
+        return status.synchronous().map(SynchronousStatus::standbys).orElse(List.of());
+    }
+
+    private boolean hasServed() {
+        return status.epoch() > 0;
+    }
+
+    private boolean isLeader(String node) {
+        return status.leader().equals(Optional.of(node));
+    }
+
+    private boolean hasProblem(ProblemId id) {
+        return status.problems().stream().anyMatch(problem -> problem.id() == id);
+    }
+
+    private static boolean isCandidate(NodeStatus node) {
+        return node.kind().equals(NodeKind.CANDIDATE.label());
+    }
+
+    /**
+     * A candidate or a witness, and what it contributes.
+     *
+     * @param votes whether it takes part in elections
+     * @param hot whether it can take over
+     * @param stores whether it stores the leader's changes
+     */
+    private record Member(NodeStatus node, boolean votes, boolean hot, boolean stores) {
+        boolean is(String name) {
+            return node.name().equals(name);
+        }
+
+        /** An unknown version does not prevent a takeover. */
+        boolean canFollow(Member leader) {
+            Optional<MasterRelease> own = node.release();
+            Optional<MasterRelease> other = leader.node().release();
+            return own.isEmpty() || other.isEmpty() || own.get().canLoadMetadataOf(other.get());
+        }
+    }
+
+    /** The present or the predicted state of the voters. */
+    private record Layout(Optional<String> leader, List<Member> members) {
+        Layout after(Disruption disruption, boolean maySwitchOver) {
+            return switch (disruption) {
+                case Disruption.Stop(String node, long _) -> {
+                    Layout rest = maySwitchOver ? withLeaderOtherThan(node) : this;
+                    yield new Layout(rest.leader.filter(name -> !name.equals(node)), rest.members)
+                            .changing(node, member -> new Member(member.node(), false, false, false));
+                }
+                case Disruption.Maintenance(String node) ->
+                    withLeaderOtherThan(node)
+                            .changing(
+                                    node, member -> new Member(member.node(), member.votes(), false, member.stores()));
+                case Disruption.Removal(String node) ->
+                    new Layout(
+                            leader,
+                            members.stream().filter(member -> !member.is(node)).toList());
+                case Disruption.Switchover(String successor) ->
+                    member(successor).map(this::withLeader).orElse(this);
+                case Disruption.Rollback _ ->
+                    mapping(member -> new Member(member.node(), member.votes(), false, false));
+            };
+        }
+
+        /** Returns this layout unless the node is the leader and has a successor. */
+        private Layout withLeaderOtherThan(String node) {
+            return leader.equals(Optional.of(node))
+                    ? standbys().stream()
+                            .filter(Member::hot)
+                            .findFirst()
+                            .map(this::withLeader)
+                            .orElse(this)
+                    : this;
+        }
+
+        private Layout withLeader(Member successor) {
+            Layout changed = mapping(member -> {
+                boolean led = leader.filter(member::is).isPresent();
+                boolean hot = (led || member.hot()) && member.canFollow(successor);
+                return new Member(member.node(), member.votes(), hot, led || member.stores());
+            });
+            return new Layout(Optional.of(successor.node().name()), changed.members);
+        }
+
+        private Layout changing(String node, UnaryOperator<Member> change) {
+            return mapping(member -> member.is(node) ? change.apply(member) : member);
+        }
+
+        private Layout mapping(UnaryOperator<Member> change) {
+            return new Layout(leader, members.stream().map(change).toList());
+        }
+
+        private Optional<Member> member(String name) {
+            return members.stream().filter(member -> member.is(name)).findFirst();
+        }
+
+        private List<Member> standbys() {
+            return members.stream()
+                    .filter(member -> leader.filter(member::is).isEmpty())
+                    .toList();
+        }
+
+        boolean hasStandby(Predicate<Member> condition) {
+            return standbys().stream().anyMatch(condition);
+        }
+
+        private List<String> voting() {
+            return members.stream()
+                    .filter(Member::votes)
+                    .map(member -> member.node().name())
+                    .toList();
+        }
+
+        private int quorum() {
+            return members.size() / 2 + 1;
+        }
+
+        /** Returns how many more nodes may fail; negative if there is no quorum. */
+        int spareVotes() {
+            return voting().size() - quorum();
+        }
+
+        String describeVotes() {
+            return "the quorum would be lost: only " + String.join(", ", voting()) + " of the " + members.size()
+                    + " nodes could vote, but a quorum requires " + quorum();
+        }
+
+        /** Returns the remedy if a running standby is too old for the leader, and otherwise an empty string. */
+        String describeVersionGap() {
+            Optional<Member> serving = leader.flatMap(this::member);
+            for (Member standby : standbys()) {
+                if (serving.isPresent() && standby.votes() && !standby.canFollow(serving.get())) {
+                    return " until MooseFS "
+                            + serving.get().node().moosefsVersion().orElseThrow() + " is installed on "
+                            + standby.node().name();
+                }
+            }
+            return "";
+        }
+    }
+}
