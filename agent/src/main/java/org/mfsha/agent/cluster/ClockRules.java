@@ -33,7 +33,8 @@ public final class ClockRules {
                         + (offset(clocks, limit).isNegative()
                                 ? "treat recently written files as locked"
                                 : "purge the trash early")
-                        + ". Correct the wrong clock, or raise MAX_CLOCK_OFFSET_SECONDS on that node")
+                        + ". Correct the wrong clock, or raise MAX_CLOCK_OFFSET_SECONDS on that node"
+                        + " and run `mfsha reload` there")
                 : Optional.empty();
     }
 

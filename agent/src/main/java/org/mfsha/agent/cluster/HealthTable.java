@@ -149,6 +149,6 @@ public final class HealthTable {
                 ? Optional.empty()
                 : Optional.of("the node has not yet fetched MooseFS configuration " + SharedConfig.generation(known)
                         + " from another candidate; if no such candidate will return, update the "
-                        + "node's files and run `mfsha apply` or `mfsha force-new-cluster` on it");
+                        + "node's files and run `mfsha apply` on it (without a quorum: `mfsha force-new-cluster`)");
     }
 }

@@ -231,7 +231,7 @@ final class ProblemCollector {
             return new NoLeader(
                     NoLeaderId.PAUSED,
                     "the cluster is paused " + pause.get().formatExpiry()
-                            + ": no node takes over until the pause expires or `mfsha resume` is run");
+                            + ": no node takes over until the pause expires or " + howToResume(pause.get(), nodes));
         }
         List<String> missing = nodes.stream()
                 .filter(node -> !node.reachable())
@@ -266,6 +266,12 @@ final class ProblemCollector {
                     NoLeaderId.NO_NODE_READY, "no node is ready to become the leader" + maintenanceHints(nodes));
         }
         return new NoLeader(NoLeaderId.ELECTION, "an election is in progress");
+    }
+
+    /** Only the agent that started a pause can end it. */
+    private static String howToResume(PauseStatus pause, List<NodeStatus> nodes) {
+        boolean reachable = nodes.stream().anyMatch(node -> node.name().equals(pause.leader()) && node.reachable());
+        return (reachable ? "" : "the agent on " + pause.leader() + " is started and ") + "`mfsha resume` is run";
     }
 
     /** A node that lacks entries keeps campaigning, in case a node that has them returns. */

@@ -17,6 +17,7 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
+import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
@@ -225,7 +226,8 @@ final class StatusCollector {
         }
         return health.degradationsOf(leader).stream()
                 .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                .map(found -> found.cause().problem(found.message() + ", or run `mfsha resume`"))
+                .map(found ->
+                        found.cause().problem(found.message() + ", or run `mfsha resume` once its agent is reachable"))
                 .toList();
     }
 
@@ -282,8 +284,10 @@ final class StatusCollector {
         boolean hasReplica = node.kind().hasReplica();
         boolean isLeader = status.role() == Role.LEADER;
         boolean hot = reachable && status.hot();
+        // The end of a reason is usually its remedy.
+        boolean truncated = !isSelf(node.name()) && PeerCodec.mayBeTruncated(status.notReadyReason());
         String reason = reachable
-                ? status.notReadyReason()
+                ? status.notReadyReason() + (truncated ? " ... (see `mfsha status` on " + node.name() + ")" : "")
                 : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
         return new NodeStatus(
                 node.name(),

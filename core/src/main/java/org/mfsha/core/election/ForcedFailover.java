@@ -55,7 +55,8 @@ final class ForcedFailover extends Role {
         }
         if (context.voter.isPaused()) {
             return Optional.of(
-                    "the cluster is paused, and the unreachable leader may still be serving: resume the cluster first");
+                    "the cluster is paused, and the unreachable leader may still be serving: `mfsha status` shows how"
+                            + " to resume the cluster");
         }
         if (!state.localStatus.hot()) {
             return Optional.of("this node is not a hot standby and cannot serve now");

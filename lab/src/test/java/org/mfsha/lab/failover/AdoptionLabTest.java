@@ -112,7 +112,7 @@ class AdoptionLabTest {
         assertThat(cluster.mfsha("m1", "init", "--import").output()).contains("OUTDATED", "cancelled");
         assertThat(cluster.lab().leader()).isEmpty();
 
-        assertThat(cluster.mfsha("m1", "init", "--import", "--yes").exit()).isZero();
+        Advice.forNode(cluster, "m1", "m1", "no-replica").follow("m1", "init", "--yes");
         cluster.lab().startAll();
         assertThat(cluster.lab().mount("client1")).satisfies(AdoptionLabTest::assertAllFilesPresent);
     }

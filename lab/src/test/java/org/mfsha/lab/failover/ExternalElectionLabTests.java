@@ -77,6 +77,7 @@ abstract class ExternalElectionLabTests {
                 "m1",
                 "that it is a hot standby",
                 status -> status.node("m1").filter(AgentStatus.Node::hot).isPresent());
+        Advice.forCluster(cluster, "m1", "not-promoted").follow("m1", "external-check");
         startFailoverManager("m1");
         awaitServing("m1");
         cluster.lab().start("cs1");

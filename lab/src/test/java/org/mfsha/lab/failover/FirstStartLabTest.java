@@ -33,7 +33,8 @@ class FirstStartLabTest {
         startAgents();
 
         cluster.awaitNotReady("m1", "m1", "address-conflict", Cluster.VIRTUAL_IP, conflictingMac);
-        cluster.awaitNotReady("w1", "m1", "address-conflict", Cluster.VIRTUAL_IP, conflictingMac);
+        cluster.awaitNotReady("w1", "m1", "address-conflict", Cluster.VIRTUAL_IP, conflictingMac, "remove the address");
+        Advice.forNode(cluster, "w1", "m1", "address-conflict").mentions("remove the address from that host");
         AgentStatus status = cluster.awaitStatus(
                 "w1", "no leader", current -> current.leader().isEmpty());
         assertThat(status.noLeaderId()).isEqualTo("no-node-ready");
@@ -54,7 +55,7 @@ class FirstStartLabTest {
                 "m1", "which node is unreachable", current -> current.hasNoLeader("first-election", "m2"));
         assertThat(status.leader()).isEmpty();
 
-        cluster.lab().start("m2");
+        cluster.lab().start(Advice.forCluster(cluster, "m1", "first-election").value("unreachable: (\\S+)"));
         cluster.restoreSteadyState();
     }
 
@@ -69,7 +70,7 @@ class FirstStartLabTest {
                 .filter(name -> !name.equals(blocked) && !name.equals(before.node()))
                 .findFirst()
                 .orElseThrow();
-        occupyClientPort(blocked);
+        occupyClientPort(cluster, blocked);
         cluster.expectIncident("proxy failed");
 
         cluster.lab().powerOff(before.node());
@@ -91,7 +92,7 @@ class FirstStartLabTest {
      * Starts an unrelated program that listens on the MooseFS client port of a host. The readiness probe briefly
      * listens there too, and leaves closing connections behind.
      */
-    private void occupyClientPort(String host) throws Exception {
+    static void occupyClientPort(Cluster cluster, String host) throws Exception {
         String program = "use IO::Socket::INET; alarm 20; my $s; select(undef, undef, undef, 0.05)"
                 + " until $s = IO::Socket::INET->new(Listen => 1, LocalPort => 9421, ReuseAddr => 1); alarm 0;"
                 + " if (fork) { exit 0 } open STDOUT, '>', '/dev/null'; open STDERR, '>', '/dev/null'; sleep 600";

@@ -75,8 +75,9 @@ class OnlineAdoptionLabTest {
             Path checkpoint = lab.host("m1").var("mfs/metadata.mfs.back");
             assertThat(checkpoint).exists();
 
+            Advice advice = Advice.forNode(cluster, "m1", "m1", "awaiting-adoption");
             long adoptionStart = System.nanoTime();
-            String output = cluster.mfsha("m1", "adopt").output();
+            String output = advice.follow("m1", "adopt");
 
             assertThat(checkpoint).as("the source of the operator's backups").doesNotExist();
             assertThat(output).contains("is the leader", "were renamed", "Change your backup jobs");

@@ -79,7 +79,7 @@ class PauseLabTest extends SharedClusterTests {
                 "that there is no leader because of the pause",
                 status -> status.hasNoLeader("paused") && status.epoch() == epoch);
 
-        cluster.lab().agent(standby).resume();
+        Advice.forCluster(cluster, WITNESS, "paused").follow(standby, "resume");
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
         cluster.awaitStatus(WITNESS, "no pause", status -> status.pause().isEmpty());
 
@@ -150,9 +150,11 @@ class PauseLabTest extends SharedClusterTests {
         sleepForReactionTime();
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).isEmpty();
 
-        cluster.lab().start(leader);
+        Advice.ofRefusal(cluster, standby, "failover").mentions("`mfsha status`");
+        Advice advice = Advice.forCluster(cluster, WITNESS, "paused");
+        cluster.lab().start(advice.value("the agent on (\\S+) is started"));
         awaitPause(leader, "voter-paused");
-        cluster.lab().agent(WITNESS).resume();
+        advice.follow(WITNESS, "resume");
         assertThat(cluster.awaitLeaderAbove(epoch).epoch()).isGreaterThan(epoch);
     }
 }

@@ -39,6 +39,7 @@ class QuorumLabTest extends SharedClusterTests {
         cluster.lab().powerOff(leader);
 
         awaitNoQuorumReport(standby, leader, "w1");
+        Advice.forCluster(cluster, standby, "no-quorum").mentions("unreachable: ", "w1");
         assertNoHostIsServing();
 
         cluster.lab().start("w1");

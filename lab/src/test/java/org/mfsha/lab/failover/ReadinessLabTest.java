@@ -151,6 +151,8 @@ final class ReadinessLabTest extends SharedClusterTests {
                 .orElseThrow()
                 .notReadyReason();
         String version = reason.replaceAll(".*changelog entry ([0-9]+) .*", "$1");
+        Advice advice = Advice.forNode(cluster, "w1", leader, "no-replica");
+        assertThat(advice.follow(leader, "skip-entry")).contains("Use this command only if the cluster has no leader");
         assertThat(reason).contains("client 10.77.0.71 or 10.77.0.72");
         Commands.Result skipped = cluster.mfsha(leader, "skip-entry", version, "--all");
         assertThat(skipped.output()).contains("entry " + version + " (SETSCLASS", "Skipped 2 in total");

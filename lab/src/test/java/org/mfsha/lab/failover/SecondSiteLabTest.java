@@ -166,6 +166,7 @@ class SecondSiteLabTest {
         assertThat(lab.agent(REMOTE).status().isLeader()).isFalse();
         assertThat(mfsha(REMOTE, 1, "apply")).contains("a quorum requires");
 
+        Advice.ofRefusal(cluster, REMOTE, "failover").follow(REMOTE, "force-new-cluster");
         assertThat(mfsha(REMOTE, 0, "force-new-cluster", "--yes"))
                 .contains("will be LOST", "m1, m2, w1 will be excluded", "m3 is the leader in epoch 1000000001");
         moveToRemoteVirtualIp();
@@ -187,7 +188,9 @@ class SecondSiteLabTest {
         for (String host : PRIMARY_SITE) {
             lab.powerOn(host);
         }
-        cluster.awaitStatus("m1", "why there is no leader", status -> status.hasNoLeader("superseded"));
+        Advice.forCluster(cluster, "m1", "superseded").mentions("on another node");
+        // The guide advises this command. It must get as far as its question.
+        Advice.ofRefusal(cluster, "m2", "leave").mentions("no terminal");
         lab.powerOn(REMOTE);
         awaitLeader(REMOTE);
         assertThat(lab.mount("client2").resolve("after")).hasContent("written at the second site");

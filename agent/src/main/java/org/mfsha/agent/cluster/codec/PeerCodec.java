@@ -422,6 +422,12 @@ public final class PeerCodec {
         };
     }
 
+    /** Returns whether a received reason is so long that its sender may have cut off the end. */
+    public static boolean mayBeTruncated(String reason) {
+        String longer = reason + "\u20ac"; // No character needs more bytes.
+        return truncate(longer).length() < longer.length();
+    }
+
     private static String truncate(String text) {
         return text.substring(0, prefixLength(text, MAX_REASON_BYTES));
     }

@@ -208,7 +208,7 @@ public final class VirtualIpMonitor {
             linkProblem = virtualIp.linkProblem();
         } else { // The node may still be reachable through another network.
             linkProblem = Optional.of("the node's host does not have the configured address " + local.getHostAddress()
-                    + ": restore the address, or see `mfsha member --help`");
+                    + ": restore the address");
         }
     }
 
@@ -303,10 +303,9 @@ public final class VirtualIpMonitor {
     static Optional<String> portMismatch(PeerStatus leader, MasterPorts local) {
         return leader.masterPorts().equals(local)
                 ? Optional.empty()
-                : Optional.of(
-                        "clients could not connect to the node's mfsmaster, because the leader uses different ports ("
-                                + leader.masterPorts()
-                                + "): set the same ports in the node's mfsmaster.cfg and restart its agent");
+                : Optional.of("clients expect different ports ("
+                        + leader.masterPorts()
+                        + "): set the same ports in the node's mfsmaster.cfg and restart its agent");
     }
 
     /**

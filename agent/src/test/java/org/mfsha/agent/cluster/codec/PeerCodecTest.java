@@ -323,7 +323,10 @@ final class PeerCodecTest {
 
         var received = (PeerMessage.Heartbeat) PeerCodec.decode(PeerCodec.encode(new PeerMessage.Heartbeat(-1, sent)));
 
-        assertThat(received.status().notReadyReason()).matches("\u00e4{100,200}");
+        assertThat(received.status().notReadyReason())
+                .matches("\u00e4{100,200}")
+                .matches(PeerCodec::mayBeTruncated);
+        assertThat(PeerCodec.mayBeTruncated("a".repeat(220))).isFalse();
     }
 
     @Test
