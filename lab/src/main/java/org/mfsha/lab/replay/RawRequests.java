@@ -158,7 +158,11 @@ final class RawRequests {
             case 'I' ->
                 out.putInt(random.nextInt(3) == 0 ? pick(directories.subList(1, directories.size()), 0) : file());
             case 'V' -> out.putInt(anyFile(foreign));
-            case 'K' -> out.putLong(pick(lockedChunks));
+            case 'K' -> {
+                long chunk = pick(lockedChunks);
+                lockedChunks.removeIf(locked -> locked == chunk); // It may be deleted once it is unlocked.
+                out.putLong(chunk);
+            }
             case 'N' -> putName(out, name());
             case 'S' -> putName(out, pick(List.of("a", "b")));
             case 'T' -> putName(out, pick(List.of("c", "d")));

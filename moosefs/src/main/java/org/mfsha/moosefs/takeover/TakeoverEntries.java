@@ -56,7 +56,8 @@ public final class TakeoverEntries implements AutoCloseable {
      */
     private static final long ABANDONED_AFTER_SECONDS = 3_600;
 
-    private static final int MAX_NAMED_CLIENTS = 8;
+    /** A heartbeat carries 225 bytes of a reason, which must also include the entry and the remedy. */
+    private static final int MAX_NAMED_CLIENTS = 3;
 
     private final SessionTracker sessions;
     private final ChunkLockTracker locks;
