@@ -4,27 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility.Reason;
 
 /** Tests the advice for a virtual IP that another host uses. */
 final class AddressConflictTest {
     @Test
     void advisesRemovingTheAddressOnlyWhenEveryCandidateIsKnown(@TempDir Path root) throws Exception {
         try (var candidate = new CandidateFixture(root, CandidateFixture.Settings.DEFAULT)) {
-            var monitor = new VirtualIpMonitor(
-                    candidate.cluster.members().config().virtualIps(),
-                    candidate.virtualIp,
-                    candidate.launcher::nodeAddress,
-                    candidate.cluster,
-                    () -> 0,
-                    Duration.ofMillis(500),
-                    () -> false);
+            VirtualIpMonitor monitor = monitor(candidate);
             monitor.check(new CountDownLatch(1));
             assertThat(monitor.conditions().toString()).contains("checking again");
 
@@ -43,5 +40,40 @@ final class AddressConflictTest {
                             true);
             assertThat(monitor.conditions().toString()).contains("remove the address");
         }
+    }
+
+    @Test
+    void nodeWithoutAgentPreventsTakeoverOnlyWhileItsMasterServes(@TempDir Path root) throws Exception {
+        try (var candidate = new CandidateFixture(root, CandidateFixture.Settings.DEFAULT)) {
+            VirtualIpMonitor monitor = monitor(candidate);
+            PeerTable peers = candidate.cluster.peers();
+            PeerStatus owner =
+                    PeerStatuses.full(Role.LEADER, new Position(1, 1), 0, "02:00:00:00:00:07", Optional.empty());
+            peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
+            while (!peers.reachable().isEmpty()) {
+                Thread.sleep(50); // Nothing signals the expiry of a heartbeat.
+            }
+
+            monitor.check(new CountDownLatch(1));
+            assertThat(monitor.conditions()).noneMatch(found -> found.reason() == Reason.ADDRESS_CONFLICT);
+
+            candidate.virtualIp.acceptsClients = true;
+            monitor.check(new CountDownLatch(1));
+            assertThat(monitor.conditions().toString()).contains("ADDRESS_CONFLICT", "without an agent");
+
+            peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
+            assertThat(monitor.conditions()).noneMatch(found -> found.reason() == Reason.ADDRESS_CONFLICT);
+        }
+    }
+
+    private static VirtualIpMonitor monitor(CandidateFixture candidate) {
+        return new VirtualIpMonitor(
+                candidate.cluster.members().config().virtualIps(),
+                candidate.virtualIp,
+                candidate.launcher::nodeAddress,
+                candidate.cluster,
+                () -> 0,
+                Duration.ofMillis(500),
+                () -> false);
     }
 }

@@ -21,6 +21,9 @@ import org.mfsha.moosefs.config.MasterPorts;
 
 /** A virtual IP that only records the calls. It provides neither the recovery proxy nor a reply queue. Thread-safe. */
 final class FakeVirtualIp implements VirtualIp {
+    /** Whether an mfsmaster on another host listens at the virtual IP. */
+    volatile boolean acceptsClients;
+
     volatile Optional<String> portsInUse = Optional.empty();
     volatile boolean listening;
     volatile boolean hasLink = true;
@@ -58,6 +61,11 @@ final class FakeVirtualIp implements VirtualIp {
     public Optional<String> portsInUse() throws IOException {
         calls.run("check ports");
         return portsInUse;
+    }
+
+    @Override
+    public boolean acceptsClients() {
+        return acceptsClients;
     }
 
     @Override

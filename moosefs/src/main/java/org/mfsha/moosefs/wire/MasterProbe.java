@@ -40,6 +40,15 @@ public final class MasterProbe implements AutoCloseable {
         return connect(Route.to(master), requestTimeout);
     }
 
+    /** Returns whether a master accepts a connection within a second. It does so even if it is busy or hangs. */
+    public static boolean acceptsConnections(InetSocketAddress master) {
+        try (MasterProbe _ = connect(master, Duration.ofSeconds(1))) {
+            return true;
+        } catch (IOException _) {
+            return false; // No host has the address, or no process listens.
+        }
+    }
+
     /** Uses a connected socket, and closes it with the probe. */
     public static MasterProbe over(Socket socket, Duration requestTimeout) throws IOException {
         return new MasterProbe(new PacketChannel(new TcpConnection(socket), MAX_PAYLOAD_BYTES), requestTimeout);

@@ -33,6 +33,7 @@ import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Implements {@link VirtualIp} with the sockets and the firewall of this host. Thread-safe. */
 final class HostVirtualIp implements VirtualIp {
@@ -137,6 +138,11 @@ final class HostVirtualIp implements VirtualIp {
                 ? Optional.empty()
                 : Optional.of("another program, probably an unmanaged mfsmaster, is listening on ports " + used
                         + " of this host: stop it (systemctl mask --now moosefs-master)");
+    }
+
+    @Override
+    public boolean acceptsClients() {
+        return MasterProbe.acceptsConnections(clientEndpoint());
     }
 
     @Override

@@ -66,6 +66,9 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      */
     Optional<String> portsInUse() throws IOException;
 
+    /** Returns whether a program on any host accepts connections at {@link #clientEndpoint}. May take a second. */
+    boolean acceptsClients();
+
     /** Returns whether the given process listens on the private port; see {@link Listeners#mayListen}. */
     boolean isListening(long pid) throws IOException;
 

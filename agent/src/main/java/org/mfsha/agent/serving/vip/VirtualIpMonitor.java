@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -78,6 +79,7 @@ public final class VirtualIpMonitor {
     private volatile String hardwareAddress;
     private volatile List<String> hardwareAddresses = List.of();
     private volatile Optional<String> conflictingHost = Optional.empty();
+    private volatile Optional<String> plainMasterNode = Optional.empty();
     private volatile Optional<String> portsInUse = Optional.empty();
     private volatile Optional<String> linkProblem = Optional.empty();
     private volatile Optional<String> secondaryLinkProblem = Optional.empty();
@@ -157,7 +159,11 @@ public final class VirtualIpMonitor {
         for (VirtualIpConfig each : configs) {
             // A probe fails on an interface that is down, which is reported separately.
             if (each.equals(config) || secondaryLinkProblem.isEmpty()) {
-                Optional<String> claimant = foreignClaimant(virtualIp.probeOwner(each, PROBE_TIMEOUT));
+                Optional<String> owner = virtualIp.probeOwner(each, PROBE_TIMEOUT);
+                if (each.equals(config)) {
+                    plainMasterNode = owner.flatMap(this::nodeWith).filter(this::servesWithoutAgent);
+                }
+                Optional<String> claimant = foreignClaimant(owner);
                 if (claimant.isPresent()) {
                     claimed = each;
                     return claimant;
@@ -241,6 +247,22 @@ public final class VirtualIpMonitor {
     }
 
     /**
+     * Returns whether a node that claims the virtual IP has left the cluster, and serves with a plain mfsmaster. The
+     * claim alone does not show that: a node whose agent and guard were both killed keeps the address too.
+     */
+    private boolean servesWithoutAgent(String node) {
+        return isSilentWithoutLeader(node) && virtualIp.acceptsClients();
+    }
+
+    /** A leader that only this node cannot hear is still followed by the others. */
+    private boolean isSilentWithoutLeader(String node) {
+        return !holdsLease()
+                && !members.cluster().isExternal()
+                && peers.of(new NodeId(node)).filter(LastSeen::isReachable).isEmpty()
+                && peers.reachable().stream().allMatch(peer -> peer.epoch() == 0);
+    }
+
+    /**
      * Returns whether the owner of the virtual IP may be a serving candidate whose hardware address is still unknown.
      */
     private boolean hasUnknownCandidate() {
@@ -287,6 +309,13 @@ public final class VirtualIpMonitor {
                                                         + "leave` here"
                                                 : ", which is not a node of this cluster: "
                                                         + "remove the address from that host")));
+        Reason.ADDRESS_CONFLICT.addTo(
+                found,
+                plainMasterNode
+                        .filter(this::isSilentWithoutLeader)
+                        .map(node -> "an mfsmaster without an agent serves at the virtual IP on " + node
+                                + ": if that node has left the cluster, run `mfsha leave` on all other nodes;"
+                                + " otherwise start its agent"));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);
