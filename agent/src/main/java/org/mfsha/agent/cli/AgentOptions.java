@@ -3,6 +3,7 @@ package org.mfsha.agent.cli;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.ControlClient;
@@ -43,6 +44,10 @@ final class AgentOptions {
             Path socket = new ConfigReader().readControlSocket(configFile);
             return new ControlClient(socket, timeout).request(type, request, caller);
         } catch (ConfigException e) {
+            if (NodeLeave.isCommitted(configFile)) {
+                throw new CommandException(
+                        ExitStatus.CONFIGURATION, "this host is leaving the cluster: run `mfsha leave` to complete it");
+            }
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         } catch (ControlException e) {
             throw new CommandException(

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cli;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.core.replica.Eligibility.Reason;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,6 +35,7 @@ import picocli.CommandLine.Spec;
 @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
 final class LeaveCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     @Mixin
     private AgentOptions agent;
@@ -48,8 +51,8 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "with --master: do not check that this host has the newest metadata, and do "
-                    + "not keep the other nodes from taking over; stop all agents first")
+            description = "with --master, if there is no leader: do not check that this host has the newest "
+                    + "metadata, and that all other candidates are kept from taking over")
     private boolean force;
 
     @Option(
@@ -64,6 +67,12 @@ final class LeaveCommand implements Callable<Integer> {
             description = "with --master: skip the changelog entry with this version; may be repeated")
     private Set<Long> skipped = new HashSet<>();
 
+    @Option(
+            names = "--cancel",
+            description = "undo an interrupted `mfsha leave --master` on this host, so that the other nodes can "
+                    + "take over again; start the agent first")
+    private boolean cancel;
+
     @Spec
     private CommandSpec spec;
 
@@ -74,17 +83,23 @@ final class LeaveCommand implements Callable<Integer> {
         if (usageError.isPresent()) {
             throw new ParameterException(spec.commandLine(), usageError.get());
         }
+        if (cancel && master) {
+            throw new ParameterException(spec.commandLine(), "--cancel cannot be combined with --master");
+        }
         try {
             var leave = new NodeLeave(agent.configFile(), rules, this::print);
-            if (leave.isCommitted()) {
+            if (cancel) {
+                cancel(leave);
+                return ExitStatus.OK;
+            }
+            if (NodeLeave.isCommitted(agent.configFile())) {
                 print("Completing an interrupted run of this command.");
             } else {
                 confirm(leave, consequence(leave, checkedStatus(leave)));
-                Optional<Status> status = checkedStatus(leave); // The operator may have taken minutes to confirm.
-                if (master && status.isPresent()) {
-                    preventTakeovers(leave, status.get());
+                try (Closeable _ = leave.excludeOtherRuns()) {
+                    Optional<Status> status = checkedStatus(leave); // The operator may have taken minutes to confirm.
+                    leave.commit(master && status.isPresent() ? Optional.of(dissolve(leave, status.get())) : status);
                 }
-                leave.commit();
             }
             leave.finish();
             return ExitStatus.OK;
@@ -122,24 +137,64 @@ final class LeaveCommand implements Callable<Integer> {
         String load = "Clients will wait until a plain mfsmaster on this host has loaded " + leave.describeMetadata();
         if (force) {
             return load + ".\nNewer changes on any node will be LOST. If there are any, unmount all clients first, or"
-                    + " they can overwrite other files. Do not start the other agents again.";
+                    + " they can overwrite other files. "
+                    + (status.isPresent() ? "Nodes that are unreachable now" : "The other nodes")
+                    + " could still take over: stop their agents first, and do not start them again.";
         }
-        return load
-                + (status.isPresent()
-                        ? ".\nThe other candidates will be put into maintenance mode, so that they cannot take over."
-                        : ".\nAn earlier run put the other candidates into maintenance mode. If you have ended it, one"
-                                + " of them may have newer changes, which will be LOST.");
+        return load + ".\nThe cluster will be dissolved, so that no other node can take over.";
     }
 
-    private void preventTakeovers(NodeLeave leave, Status status) throws CommandException, IOException {
-        for (NodeStatus node : LeaveRules.otherCandidates(status)) {
-            String reason = "mfsha leave: do NOT end this while a plain mfsmaster serves";
-            agent.request(
-                    Api.MAINTENANCE, new Api.SetMaintenance(node.name(), true, CurrentUser.name(), reason), TIMEOUT);
+    /** Keeps all reachable nodes from taking over, and returns the status that confirms it. */
+    private Status dissolve(NodeLeave leave, Status before) throws CommandException, IOException, InterruptedException {
+        for (NodeStatus node : LeaveRules.otherReplicas(before)) {
+            if (node.reachable() && !setDissolved(node, true).equals(Api.SetMaintenance.DISSOLVED)) {
+                print("WARNING: " + node.name() + " runs an older release, and is only in maintenance mode. Do NOT end"
+                        + " that mode, although `mfsha status` advises it.");
+            }
         }
-        leave.recordLastLeader(checkedStatus(leave)
-                .orElseThrow(() -> new IOException("the agent has stopped: start it, and run this command again"))
-                .epoch());
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (true) {
+            Status status = checkedStatus(leave)
+                    .orElseThrow(() -> new IOException("the agent has stopped: start it, and run this command again"));
+            if (status.nodes().stream()
+                    .noneMatch(node -> node.hot() && !node.name().equals(status.node()))) {
+                if (status.leader().isPresent()) {
+                    leave.recordLastLeader(status.epoch());
+                }
+                return status;
+            }
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException("another node could still take over: run this command again");
+            }
+            Thread.sleep(POLL_INTERVAL); // The agent learns of the change with the next heartbeat.
+        }
+    }
+
+    private void cancel(NodeLeave leave) throws CommandException, IOException {
+        // Only a running agent proves that no plain mfsmaster has been started here.
+        Status status = agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT);
+        try (Closeable _ = leave.excludeOtherRuns()) {
+            leave.forgetLastLeader();
+            for (NodeStatus node : LeaveRules.otherReplicas(status)) {
+                if (node.isBlockedBy(Reason.DISSOLVED)) {
+                    print(setDissolved(node, false));
+                } else if (!node.reachable()) {
+                    print(node.name() + " is unreachable: run this command again when it has returned");
+                }
+            }
+            Optional<String> lastLeader = leave.dissolvedBy();
+            if (lastLeader.isPresent()) {
+                throw new IOException(lastLeader.get() + " has dissolved the cluster, and a plain mfsmaster may be"
+                        + " serving there: run this command on that node");
+            }
+            print("This node stays in the cluster.");
+        }
+    }
+
+    private String setDissolved(NodeStatus node, boolean dissolved) throws CommandException {
+        var request =
+                new Api.SetMaintenance(node.name(), dissolved, CurrentUser.name(), Api.SetMaintenance.DISSOLUTION);
+        return agent.request(Api.MAINTENANCE, request, TIMEOUT);
     }
 
     private void confirm(NodeLeave leave, String consequence) throws CommandException {

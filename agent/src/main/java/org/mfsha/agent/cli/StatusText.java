@@ -46,6 +46,13 @@ public final class StatusText {
 
     private List<String> lines(Status status) {
         List<String> lines = new ArrayList<>();
+        if (status.leader().isPresent()) { // Otherwise the next line has the same explanation.
+            status.nodes().stream()
+                    .filter(node -> node.isBlockedBy(Reason.DISSOLVED))
+                    .flatMap(node -> node.notReadyReason().stream())
+                    .findFirst()
+                    .ifPresent(reason -> lines.add("Failover:   " + style.error("NONE") + ": " + reason));
+        }
         lines.add(leaderLine(status));
         lines.add(virtualIpLine(status));
         if (status.leader().isPresent()) {

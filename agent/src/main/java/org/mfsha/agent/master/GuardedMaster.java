@@ -70,6 +70,7 @@ public final class GuardedMaster implements AutoCloseable {
     private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
     private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
     private volatile boolean addressMissing;
+    private volatile boolean saveRequested;
     private final MasterOutput output = new MasterOutput();
     private final CompletableFuture<Void> outputClosed = new CompletableFuture<>();
 
@@ -259,6 +260,15 @@ public final class GuardedMaster implements AutoCloseable {
         sendCommand("kill");
     }
 
+    /**
+     * Makes mfsmaster close its ports, save its metadata as {@code metadata.mfs}, and exit (metadata.c, meta_term;
+     * 3.0.117 and 4.59.2). The lease still applies.
+     */
+    public void terminate() {
+        saveRequested = true;
+        masterProcess.ifPresent(ProcessHandle::destroy);
+    }
+
     /** Kills mfsmaster and waits up to a few seconds for the guard to exit. */
     @Override
     public void close() {
@@ -446,7 +456,7 @@ public final class GuardedMaster implements AutoCloseable {
                 if (output.isInitialized()) {
                     initialized.complete(null);
                 }
-                if (output.isTerminating() && !stopped.isDone()) {
+                if (output.isTerminating() && !saveRequested && !stopped.isDone()) {
                     kill(); // Every operation that mfsmaster has acknowledged is already in its changelog.
                 }
                 log.add(line);

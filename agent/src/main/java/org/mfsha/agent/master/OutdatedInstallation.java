@@ -141,10 +141,9 @@ public record OutdatedInstallation(Path directory) {
         return (isMarked() && renamed().stream().anyMatch(Renamed::isSavedMetadata)) || hasLiveMetadata();
     }
 
-    /** Returns all files that mfsmaster has written, whether or not they were renamed. */
-    public List<Path> files() throws IOException {
-        return Stream.concat(liveFiles().stream(), renamed().stream().map(Renamed::file))
-                .toList();
+    /** Returns the files that {@link #renameFiles} has renamed. mfsmaster ignores them. */
+    public List<Path> renamedFiles() throws IOException {
+        return renamed().stream().map(Renamed::file).toList();
     }
 
     private boolean hasLiveMetadata() throws IOException {

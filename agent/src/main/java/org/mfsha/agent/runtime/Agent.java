@@ -41,6 +41,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.replication.ReplicaController;
+import org.mfsha.agent.serving.LeaderController;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.InstanceLock;
@@ -362,7 +363,9 @@ public final class Agent implements AutoCloseable {
         failures.shuttingDown();
         systemd.notifyStopping();
         readiness.close();
-        operations.resignBeforeShutdown();
+        if (!node.stopForPlainMaster(() -> systemd.extendTimeout(LeaderController.SAVE_TIMEOUT.plusMinutes(1)))) {
+            operations.resignBeforeShutdown();
+        }
         timer.shutdownNow();
         if (control.isPresent()) {
             control.get().close();

@@ -122,7 +122,8 @@ final class AgentOperations {
         router.add(Api.RESUME, new ResumeOperation(self, core, pauses));
         router.add(
                 Api.MAINTENANCE,
-                new MaintenanceOperation(members::cluster, node.maintenance(), core, switchover, node.hooks()));
+                new MaintenanceOperation(
+                        members::cluster, node.maintenance(), node.dissolution(), core, switchover, node.hooks()));
         var member = new MemberOperation(
                 members, peerFilter, status::risks, nonMembers, core, voters, cluster.network()::send);
         router.add(Api.MEMBER_ADD, member);

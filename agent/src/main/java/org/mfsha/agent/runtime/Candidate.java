@@ -55,6 +55,7 @@ import org.mfsha.agent.replication.UnmanagedMaster;
 import org.mfsha.agent.serving.DeletionRecorder;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.agent.workers.Failures;
@@ -83,6 +84,7 @@ final class Candidate implements LocalNode {
     private final OutdatedFilesMonitor outdatedFiles;
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
+    private final Dissolution dissolution;
     private final ReplicaController replica;
     private final ConfigSync configSync;
     private final ChartsSync charts;
@@ -109,6 +111,7 @@ final class Candidate implements LocalNode {
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
+        this.dissolution = new Dissolution(dataPath);
         this.unmanagedMaster = new UnmanagedMaster(config);
         var launcher = new MasterLauncher(
                 config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
@@ -163,11 +166,13 @@ final class Candidate implements LocalNode {
                 Optional.of(replica),
                 Optional.of(virtualIpMonitor),
                 Optional.of(maintenance),
+                dissolution::blocker,
                 cluster.history());
     }
 
     private List<Condition> conditions() {
         List<Condition> found = new ArrayList<>(virtualIpMonitor.conditions());
+        Reason.DISSOLVED.addTo(found, dissolution.blocker());
         Reason.MAINTENANCE.addTo(found, maintenance.blocker());
         Reason.ISOLATED.addTo(found, cluster.network().isolationReason());
         found.addAll(readiness.conditions());
@@ -404,6 +409,32 @@ final class Candidate implements LocalNode {
     @Override
     public Optional<Maintenance> maintenance() {
         return Optional.of(maintenance);
+    }
+
+    @Override
+    public Optional<Dissolution> dissolution() {
+        return Optional.of(dissolution);
+    }
+
+    @Override
+    public boolean stopForPlainMaster(Runnable onStart) {
+        if (!isLastLeader() || cluster.peers().hasHotStandby()) {
+            return false;
+        }
+        onStart.run();
+        hooks.abandon(); // This host keeps the virtual IP, and a hook could be waiting for the file system.
+        replica.leader().saveAndStop();
+        return true;
+    }
+
+    private boolean isLastLeader() {
+        Coordinator.View view = cluster.view().get();
+        try {
+            return view.leading().isPresent() && dissolution.lastLeaderEpoch().equals(Optional.of(view.leaderEpoch()));
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not check whether this node is leaving the cluster: {0}", e.getMessage());
+            return false;
+        }
     }
 
     @Override

@@ -33,6 +33,7 @@ final class HeartbeatBuilder {
     private final Optional<ReplicaController> replica;
     private final Optional<VirtualIpMonitor> virtualIpMonitor;
     private final Optional<Maintenance> maintenance;
+    private final Supplier<Optional<String>> dissolved;
     private final TakeoverHistory history;
     private final String self;
     private final MasterPorts ports;
@@ -45,6 +46,7 @@ final class HeartbeatBuilder {
      * @param self this node's name
      * @param ports the ports on which this node's mfsmaster listens when it serves
      * @param kind supplies this node's kind, which changes if a new cluster is forced on a remote standby
+     * @param dissolved supplies the explanation if another node has dissolved the cluster
      */
     HeartbeatBuilder(
             CurrentView view,
@@ -54,6 +56,7 @@ final class HeartbeatBuilder {
             Optional<ReplicaController> replica,
             Optional<VirtualIpMonitor> virtualIpMonitor,
             Optional<Maintenance> maintenance,
+            Supplier<Optional<String>> dissolved,
             TakeoverHistory history) {
         this.view = view;
         this.self = self;
@@ -62,6 +65,7 @@ final class HeartbeatBuilder {
         this.replica = replica;
         this.virtualIpMonitor = virtualIpMonitor;
         this.maintenance = maintenance;
+        this.dissolved = dissolved;
         this.history = history;
     }
 
@@ -70,14 +74,20 @@ final class HeartbeatBuilder {
         long now = BootClock.nanos();
         Role role = Role.of(
                 current, kind.get(), replica.filter(ReplicaController::isLoaded).isPresent());
-        Optional<String> maintenanceReason = maintenance.flatMap(Maintenance::blocker);
+        // The status of any release advises to end a maintenance, which is of no use in a dissolved cluster.
+        Optional<String> maintenanceReason =
+                dissolved.get().isPresent() ? Optional.empty() : maintenance.flatMap(Maintenance::blocker);
         boolean inMaintenance =
                 maintenanceReason.isPresent() && current.leading().isEmpty() && role != Role.SUPERSEDED;
         boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
         Optional<String> ineligible = ineligibleReason(current).filter(_ -> mayTakeOver);
         // Until a new leader's first heartbeat, a standby is eligible although it has yet to catch up.
         boolean settled = current.localStatus().caughtUp() || current.leader().isEmpty();
-        boolean hot = mayTakeOver && current.localStatus().hot() && settled && ineligible.isEmpty();
+        boolean hot = mayTakeOver
+                && current.localStatus().hot()
+                && settled
+                && ineligible.isEmpty()
+                && dissolved.get().isEmpty();
         List<Condition> blockers = blockers(maintenanceReason, ineligible);
         if (mayTakeOver && !hot && blockers.isEmpty() && current.leading().isEmpty()) {
             blockers.add(new Condition(Reason.CATCHING_UP, BECOMING_READY));
@@ -109,6 +119,10 @@ final class HeartbeatBuilder {
     /** Returns the maintenance mode, if it is on, and the most important other reason not to take over. */
     private List<Condition> blockers(Optional<String> maintenanceReason, Optional<String> ineligible) {
         List<Condition> found = new ArrayList<>();
+        Reason.DISSOLVED.addTo(found, dissolved.get());
+        if (!found.isEmpty()) {
+            return found; // The remedies for any other reason would mislead the operator.
+        }
         Reason.MAINTENANCE.addTo(found, maintenanceReason);
         replica.stream()
                 .flatMap(local -> local.blockers().stream())

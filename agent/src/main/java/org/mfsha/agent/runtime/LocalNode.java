@@ -19,6 +19,7 @@ import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.election.Coordinator;
 
 /**
@@ -112,6 +113,21 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
 
     default Optional<Maintenance> maintenance() {
         return Optional.empty();
+    }
+
+    default Optional<Dissolution> dissolution() {
+        return Optional.empty();
+    }
+
+    /**
+     * Stops mfsmaster as a plain one would stop, if this node is the leader and {@code mfsha leave --master} is
+     * stopping its agent. May take minutes.
+     *
+     * @param onStart runs before mfsmaster is stopped
+     * @return whether that is the case, so that no other node is to take over
+     */
+    default boolean stopForPlainMaster(Runnable onStart) {
+        return false;
     }
 
     default Optional<HookService> hooks() {

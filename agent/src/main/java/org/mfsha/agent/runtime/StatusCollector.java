@@ -22,10 +22,12 @@ import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Impact;
+import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.Role;
@@ -39,6 +41,7 @@ import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -103,7 +106,7 @@ final class StatusCollector {
         Optional<SynchronousStatus> synchronous = synchronous(leader);
         Optional<NoLeader> noLeader = leader.isPresent()
                 ? Optional.empty()
-                : Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause));
+                : dissolution(local).or(() -> Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause)));
         List<Problem> found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
         if (found.stream().anyMatch(StatusCollector::explainsSilence)) {
             nodes.replaceAll(
@@ -134,6 +137,17 @@ final class StatusCollector {
         Status status = collect();
         return new RiskRule(
                 status, members.cluster().isExternal(), mode(status.leader()) == SynchronousStandbys.Mode.STRICT);
+    }
+
+    /** Includes the last heartbeats of unreachable nodes, because the other candidates may have left already. */
+    private Optional<NoLeader> dissolution(PeerStatus local) {
+        Stream<PeerStatus> others = members.cluster().peers().stream()
+                .flatMap(peer -> peers.of(new NodeId(peer.name())).stream())
+                .map(LastSeen::status);
+        return Stream.concat(Stream.of(local), others)
+                .filter(status -> status.notReadyId().equals(RecordJson.label(Reason.DISSOLVED)))
+                .map(status -> new NoLeader(NoLeaderId.DISSOLVED, status.notReadyReason()))
+                .findFirst();
     }
 
     /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */

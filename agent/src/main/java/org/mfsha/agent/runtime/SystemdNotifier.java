@@ -102,6 +102,11 @@ final class SystemdNotifier {
         send("STOPPING=1");
     }
 
+    /** Asks systemd to permit this much more time for the shutdown. May be called from any thread. */
+    void extendTimeout(Duration time) {
+        send("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(time));
+    }
+
     private String formatStatus(Coordinator.View view) {
         return role.apply(view).label()
                 + view.leader()

@@ -39,6 +39,7 @@ final class Witness implements LocalNode {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional::empty,
                 cluster.history());
     }
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -61,6 +62,10 @@ public final class ActiveMaster implements AutoCloseable {
     private static final Duration DRAIN_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(1_500));
 
     private static final Duration STOP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
+
+    /** A save uses no CPU time while the disk is busy. After this time, mfsmaster is considered hung. */
+    private static final Duration SAVE_STALL_TIMEOUT = Duration.ofSeconds(30);
+
     private static final long REPLY_QUEUE_POLL_MILLIS = 2;
 
     private final Standby promoted;
@@ -330,6 +335,35 @@ public final class ActiveMaster implements AutoCloseable {
     void salvage() throws IOException {
         tailer.close();
         Salvage.appendTail(directory(), logSegments.last());
+    }
+
+    /**
+     * Lets mfsmaster save its metadata, and waits for its exit. Returns earlier if mfsmaster does not work, in which
+     * case the changelogs are the only record, as after any other stop.
+     *
+     * @param mayContinue polled every second; the wait ends when it returns false
+     */
+    void saveAndExit(BooleanSupplier mayContinue) throws InterruptedException {
+        if (health.problem().isPresent() || health.toleratedHang().isPresent()) {
+            return;
+        }
+        health.close(); // It would take the closed ports for a hang.
+        var exited = new CountDownLatch(1);
+        var _ = master().stopped().thenRun(exited::countDown);
+        master().terminate();
+        Duration cpuTime = master().cpuTime();
+        long progressAt = BootClock.nanos();
+        while (!exited.await(1, TimeUnit.SECONDS)) {
+            Duration current = master().cpuTime();
+            if (!current.equals(cpuTime)) {
+                cpuTime = current;
+                progressAt = BootClock.nanos();
+            }
+            if (!mayContinue.getAsBoolean() || BootClock.nanos() - progressAt > SAVE_STALL_TIMEOUT.toNanos()) {
+                LOG.log(Level.WARNING, "mfsmaster did not finish saving its metadata, and will be killed");
+                return;
+            }
+        }
     }
 
     /** Returns the current problems that need an operator's attention. */

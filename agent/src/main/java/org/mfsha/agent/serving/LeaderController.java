@@ -51,6 +51,9 @@ public final class LeaderController {
     /** Limits each step of a takeover other than the replay. Only an unresponsive disk makes one take longer. */
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
 
+    /** Saving 100 million inodes takes several minutes. */
+    public static final Duration SAVE_TIMEOUT = Duration.ofMinutes(15);
+
     private static final Duration TERMINATION_REPORT_PERIOD = Duration.ofDays(1);
 
     /** A lease expiry far in the past. It is not 0, which would mean "no time". */
@@ -76,6 +79,9 @@ public final class LeaderController {
 
     /** Whether the guard of {@link #process} enforces the lease, and must therefore receive every renewal. */
     private volatile boolean guardArmed;
+
+    /** Whether the agent is shutting down, and has asked mfsmaster to exit. */
+    private volatile boolean exitExpected;
 
     private volatile CompletableFuture<Void> lastStop = CompletableFuture.completedFuture(null);
     private volatile Optional<Termination> termination = Optional.empty();
@@ -314,7 +320,7 @@ public final class LeaderController {
                     new Termination(BootClock.nanos(), "its mfsmaster terminated in epoch " + epoch + ": " + cause));
             LOG.log(Level.ERROR, "mfsmaster terminated: {0}", cause);
         });
-        if (process.filter(current -> current == master).isPresent()) {
+        if (!exitExpected && process.filter(current -> current == master).isPresent()) {
             events.post(new Event.MasterLost(epoch, reason));
         }
     }
@@ -468,6 +474,27 @@ public final class LeaderController {
                 replica.reconcile();
             }
         });
+    }
+
+    /**
+     * Lets a serving mfsmaster save its metadata and exit, so that a plain mfsmaster can load it without a replay.
+     * Unlike the other methods, this one blocks, for up to {@link #SAVE_TIMEOUT}. The core must keep renewing the lease
+     * meanwhile. The exit is not reported to it, so the agent must shut down afterwards.
+     */
+    public void saveAndStop() {
+        Optional<ActiveMaster> serving = replica.activeMaster();
+        if (serving.isEmpty()) {
+            return;
+        }
+        LOG.log(Level.INFO, "this node is leaving the cluster: mfsmaster saves its metadata for a plain mfsmaster");
+        exitExpected = true;
+        long epoch = serving.get().takeoverEpoch();
+        long deadline = BootClock.nanos() + SAVE_TIMEOUT.toNanos();
+        try {
+            serving.get().saveAndExit(() -> BootClock.nanos() < Math.min(deadline, leaseUntilNanos(epoch)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Ends the leadership, and immediately kills the serving mfsmaster and removes the virtual IP. */

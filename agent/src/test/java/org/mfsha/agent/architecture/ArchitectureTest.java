@@ -295,6 +295,12 @@ final class ArchitectureTest {
                 // Polls for states that depend on other hosts, such as the restart permit.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.Polling")
                 .and()
+                // Polls for the heartbeats that confirm a dissolution.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.LeaveCommand")
+                .and()
+                // Polls until a plain mfsmaster listens, which systemd does not report.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.setup.PlainMaster")
+                .and()
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
                 .and()

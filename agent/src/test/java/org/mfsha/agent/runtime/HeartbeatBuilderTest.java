@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
@@ -26,6 +27,7 @@ class HeartbeatBuilderTest {
     private Path directory;
 
     private NodeKind kind = NodeKind.CANDIDATE;
+    private Optional<String> dissolved = Optional.empty();
 
     @Test
     void reportsStandbyAsHotOnlyWhenItIsInInSyncSet() throws IOException {
@@ -60,6 +62,19 @@ class HeartbeatBuilderTest {
         assertThat(buildHeartbeat(Views.idle(behind)).hot()).isTrue();
     }
 
+    /** An older node would advise to end the maintenance if it saw that role. */
+    @Test
+    void dissolutionReplacesEveryOtherReasonAndItsRemedy() throws IOException {
+        Maintenance.open(directory.resolve("maintenance"), Views.SELF.name()).enable("root@m1");
+        dissolved = Optional.of("the cluster was dissolved");
+
+        assertThat(buildHeartbeat(inSync("other")))
+                .returns(Role.STANDBY, PeerStatus::role)
+                .returns(false, PeerStatus::hot)
+                .returns("dissolved", PeerStatus::notReadyId)
+                .returns("the cluster was dissolved", PeerStatus::notReadyReason);
+    }
+
     private PeerStatus buildHeartbeat(InSyncSet inSync) throws IOException {
         return buildHeartbeat(Views.following("other", inSync));
     }
@@ -72,7 +87,8 @@ class HeartbeatBuilderTest {
                         () -> kind,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.empty(),
+                        Optional.of(Maintenance.open(directory.resolve("maintenance"), Views.SELF.name())),
+                        () -> dissolved,
                         TakeoverHistory.open(directory.resolve("history")))
                 .build();
     }

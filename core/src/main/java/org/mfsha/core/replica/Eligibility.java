@@ -27,6 +27,8 @@ public final class Eligibility {
      * Why a node does not take over, most important first. The names are published in the status, and must not change.
      */
     public enum Reason {
+        /** Another node is replacing the cluster with a plain mfsmaster, or has done so. */
+        DISSOLVED(Kind.DANGER),
         MAINTENANCE(Kind.OPERATOR),
         NO_REPLICA(Kind.UNABLE),
         MASTER_STOPPED(Kind.UNABLE),

@@ -15,8 +15,8 @@ class AbandonedLeaveLabTest extends SharedClusterTests {
     void formerLeaderLeavesWithoutBecomingSecondMaster() throws Exception {
         Host host = cluster.lab().host(leader);
         assertThat(cluster.mfsha(leader, "leave", "--yes", "--master").output()).contains("stop the agent");
+        assertThat(cluster.mfsha(leader, "leave", "--cancel").output()).contains("may become the leader again");
         cluster.stopAgent(leader);
-        cluster.mfsha(standby, "maintenance", standby, "off");
         cluster.awaitLeaderAbove(epoch);
 
         String beforeCommit = cluster.mfsha(leader, "leave").output();

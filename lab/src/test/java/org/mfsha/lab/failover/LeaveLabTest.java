@@ -32,7 +32,9 @@ class LeaveLabTest extends SharedClusterTests {
         cluster.stopAgent(leader);
         Files.createDirectory(host.var("mfsha/replicas/000099")); // an interrupted build
         assertThat(cluster.on(leader, "nft", "list", "tables").output()).contains("mfsha");
-        cluster.awaitProblem(standby, "standby-not-ready", "mfsha leave");
+        Advice.forCluster(cluster, standby, "dissolved").mentions("repeat it", "run `mfsha leave` on all other nodes");
+        assertThat(cluster.mfsha(standby, "maintenance", standby, "off").output())
+                .contains("the cluster was dissolved");
 
         // The second run fails after the commit point, because a mount point cannot be moved.
         String obstacle = Files.createDirectory(host.var("mfsha/obstacle")).toString();

@@ -49,7 +49,7 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
                     "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
                     "mfsha needs these ports for its own mfsmaster, and it cannot adopt that "
                             + "process because it is not an mfsmaster running in MASTER_DATA_PATH",
-                    "stop the process (`systemctl mask --now moosefs-master`), or correct "
+                    "stop the process (`systemctl mask --now --no-reload moosefs-master`), or correct "
                             + "MASTER_DATA_PATH if the process is the file system's current master"));
         }
         return List.copyOf(findings);

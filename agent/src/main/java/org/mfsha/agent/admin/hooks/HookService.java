@@ -243,6 +243,11 @@ public final class HookService implements AutoCloseable {
         });
     }
 
+    /** Kills a running hook, and runs no further ones, not even in {@link #close}. Does not block. */
+    public void abandon() {
+        executor.shutdownNow();
+    }
+
     /**
      * Runs the {@code leader stop} hooks if they are due, and waits up to ten seconds for hooks to finish before
      * killing them.

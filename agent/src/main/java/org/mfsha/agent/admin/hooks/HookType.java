@@ -16,9 +16,9 @@ public enum HookType {
     LEADER_STOP(
             "leader",
             "stop",
-            "Runs when this node's mfsmaster stops serving. Also runs each time the agent starts, because "
-                    + "the host may have crashed while it was the leader. Does not run while an expired lease may "
-                    + "still be renewed."),
+            "Runs when this node's mfsmaster stops serving, except for `mfsha leave --master`. Also runs each time "
+                    + "the agent starts, because the host may have crashed while it was the leader. Does not run "
+                    + "while an expired lease may still be renewed."),
     REDUNDANCY_LOST("redundancy", "lost", "Runs on the leader when there has been no hot standby for ten seconds."),
     REDUNDANCY_RESTORED(
             "redundancy",

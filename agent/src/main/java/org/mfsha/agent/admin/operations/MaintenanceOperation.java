@@ -11,33 +11,38 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.NodeId;
 
 /**
  * Implements {@code mfsha maintenance}. It is executed on the affected node, which stores the state. A leader performs
- * a switchover first.
+ * a switchover first. The same request carries a {@link DissolveOperation}, so that older agents understand it.
  */
 public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final Supplier<ClusterConfig> cluster;
     private final Optional<Maintenance> maintenance;
+    private final Optional<Dissolution> dissolution;
     private final CoreClient core;
     private final SwitchoverOperation switchover;
     private final Optional<HookService> hooks;
 
     /**
      * @param maintenance empty on a witness
+     * @param dissolution empty on a witness
      * @param hooks the operator's hooks, which can veto maintenance mode
      */
     public MaintenanceOperation(
             Supplier<ClusterConfig> cluster,
             Optional<Maintenance> maintenance,
+            Optional<Dissolution> dissolution,
             CoreClient core,
             SwitchoverOperation switchover,
             Optional<HookService> hooks) {
         this.cluster = cluster;
         this.maintenance = maintenance;
+        this.dissolution = dissolution;
         this.core = core;
         this.switchover = switchover;
         this.hooks = hooks;
@@ -57,6 +62,13 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
 
     @Override
     public String run(Api.SetMaintenance request, Caller caller) throws OperationException {
+        if (request.reason().equals(Api.SetMaintenance.DISSOLUTION)) {
+            return new DissolveOperation(dissolution.orElseThrow(), core).run(request, caller);
+        }
+        Optional<String> dissolved = dissolution.orElseThrow().blocker();
+        if (dissolved.isPresent()) {
+            throw new OperationException(dissolved.get());
+        }
         Maintenance local = maintenance.orElseThrow();
         try {
             return request.enabled()

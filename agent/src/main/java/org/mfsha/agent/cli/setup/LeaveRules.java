@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.core.NodeKind;
@@ -52,7 +54,9 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
                 .filter(_ -> metadata.isPresent() && !skipped.isEmpty());
     }
 
-    /** Fails if the options ask for a master that the interrupted run, which has committed, has not prepared. */
+    /**
+     * Fails if {@code --master} was added after an earlier run without it was interrupted beyond its commit point.
+     */
     void checkResumption(boolean committedAsMaster) throws IOException {
         if (master && !committedAsMaster) {
             throw new IOException("an interrupted run without --master has already removed this node, so no mfsmaster"
@@ -78,17 +82,11 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
             }
         } else if (!kind.hasReplica()) {
             throw new IOException("a witness has no metadata: use --master on the leader");
-        } else if (force) {
-            if (status.isPresent()) {
-                throw new IOException(
-                        "--force requires that the agents of all nodes are stopped, but this one is running");
-            }
-        } else if (!(status.isPresent() ? leader : lastLeader)) {
-            throw new IOException("this node is not the leader, so another node may have newer metadata: run this"
-                    + " command on the leader; if no node can become the leader, see --force");
-        } else if (status.isPresent()) {
-            for (NodeStatus node : otherCandidates(status.get())) {
-                if (!node.reachable()) {
+        } else if (!leader || force) {
+            checkMasterWithoutLeadership(status, lastLeader, virtualIpServed);
+        } else {
+            for (NodeStatus node : status.orElseThrow().nodes()) {
+                if (!node.reachable() && node.kind().equals(NodeKind.CANDIDATE.label())) {
                     throw new IOException(node.name() + " is unreachable and could take over later: start it, or"
                             + " remove it with `mfsha member remove`");
                 }
@@ -96,12 +94,51 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
         }
     }
 
-    /** Returns the nodes that need maintenance mode, so that they cannot take over from the plain mfsmaster. */
-    public static List<NodeStatus> otherCandidates(Status status) {
+    private void checkMasterWithoutLeadership(
+            Optional<Status> status, boolean lastLeader, BooleanSupplier virtualIpServed) throws IOException {
+        Optional<String> leader = status.flatMap(Status::leader);
+        if (force && leader.isPresent()) {
+            throw new IOException(leader.get() + " is the leader: run this command there, without --force");
+        }
+        if (!force && (leader.isPresent() || !lastLeader)) {
+            throw new IOException("this node is not the leader, so another node may have newer metadata: run this"
+                    + " command on the leader; if no node can become the leader, see --force");
+        }
+        if (virtualIpServed.getAsBoolean()) {
+            throw new IOException("an mfsmaster is already serving at the virtual IP, and may have newer metadata:"
+                    + " omit --master on this host");
+        }
+    }
+
+    /** Returns the other nodes that have metadata, with which they could serve beside the plain mfsmaster. */
+    public static List<NodeStatus> otherReplicas(Status status) {
         return status.nodes().stream()
-                .filter(node -> node.kind().equals(NodeKind.CANDIDATE.label())
+                .filter(node -> !node.kind().equals(NodeKind.WITNESS.label())
                         && !node.name().equals(status.node()))
                 .toList();
+    }
+
+    /** Returns whether the file system is available, so that a step may depend on it. */
+    static boolean isServing(Status status) {
+        return status.leader().isPresent()
+                && status.problems().stream().noneMatch(problem -> problem.id().impact() == Impact.OUTAGE);
+    }
+
+    /**
+     * Returns the file that mfsmaster has saved at its exit, if no later entry is known. It needs no restore.
+     *
+     * @param catalogue must be listed before the host restarts, because mfsmaster does not fsync the file
+     */
+    Optional<Path> savedAtExit(Catalogue catalogue) throws IOException {
+        if (force || !skipped.isEmpty() || !catalogue.problems().isEmpty()) {
+            return Optional.empty();
+        }
+        Timeline timeline = catalogue.timelineEndingAt(Optional.empty());
+        return timeline.checkpoints().stream()
+                .filter(checkpoint -> checkpoint.first() == timeline.end())
+                .map(Segment::file)
+                .filter(file -> file.endsWith("metadata.mfs"))
+                .findFirst();
     }
 
     /** Selects the newest version that can be restored. Only with {@code force} may later entries be left out. */
@@ -129,22 +166,14 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
      * @param unmanaged whether an mfsmaster is running in it
      * @param outdated whether a cluster has served since its metadata was written
      */
-    Installation installation(boolean unmanaged, boolean outdated, BooleanSupplier virtualIpServed) throws IOException {
+    Installation installation(boolean unmanaged, boolean outdated) throws IOException {
         if (!master) {
             return !unmanaged && outdated ? Installation.ARCHIVE : Installation.KEEP;
         }
-        if (unmanaged || virtualIpServed.getAsBoolean()) {
-            throw new IOException("an mfsmaster is already running in MASTER_DATA_PATH or serving at the virtual IP,"
-                    + " and may have newer metadata: omit --master on this host");
+        if (unmanaged) {
+            throw new IOException("an mfsmaster is already running in MASTER_DATA_PATH, and may have newer metadata:"
+                    + " omit --master on this host");
         }
         return Installation.EXPORT;
-    }
-
-    /**
-     * Returns whether the exported metadata may be served. Since an interrupted run, the operator may have let another
-     * node take over, or that run may have started the plain mfsmaster.
-     */
-    static boolean mayStartMaster(boolean virtualIpServed, boolean masterRunsHere) {
-        return !virtualIpServed || masterRunsHere;
     }
 }

@@ -1,8 +1,7 @@
 package org.mfsha.agent.cli.setup;
 
+import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -10,31 +9,28 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
-import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
-import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.ImportPermit;
-import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.OutdatedInstallation;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.InstanceLock;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -44,14 +40,16 @@ import org.mfsha.moosefs.files.MetadataFile;
  * Not thread-safe.
  *
  * <p>Renaming the configuration file is the commit point. Before it, the node's data is unchanged, and its agent can be
- * started again. After it, no agent can start, and another run finds the renamed file and only calls {@link #finish}.
+ * started again, as it is by a reboot. After it, no agent can start, and another run finds the renamed file and only
+ * calls {@link #finish}.
+ *
+ * <p>Clients wait from the stop of the agent until the plain mfsmaster listens. No step in between may use the file
+ * system or reload systemd, which uses it too; see {@link PlainMaster}.
  */
 public final class NodeLeave {
     private static final String LEAVING = ".leaving";
     private static final String LEAVING_AS_MASTER = ".leaving-as-master";
     private static final String ARCHIVE_PREFIX = "left-";
-    private static final long COMMAND_TIMEOUT_MINUTES = 60;
-    private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     private final Path file;
     private final LeaveRules rules;
@@ -60,6 +58,8 @@ public final class NodeLeave {
     private final Path installation;
     private final OutdatedInstallation outdated;
     private final Consumer<String> output;
+    private final LeavingHost host;
+    private final PlainMaster plainMaster;
 
     /**
      * Reads the configuration, which an interrupted run may have renamed.
@@ -67,6 +67,11 @@ public final class NodeLeave {
      * @param output receives messages for the operator
      */
     public NodeLeave(Path configFile, LeaveRules rules, Consumer<String> output) throws ConfigException {
+        this(configFile, rules, output, RealLeavingHost::new);
+    }
+
+    NodeLeave(Path configFile, LeaveRules rules, Consumer<String> output, BiFunction<Path, Config, LeavingHost> hosts)
+            throws ConfigException {
         this.rules = rules;
         this.file = configFile.toAbsolutePath().normalize();
         this.config = new ConfigReader().read(renamedFile(file).orElse(file));
@@ -74,6 +79,8 @@ public final class NodeLeave {
         this.installation = config.master().dataPath();
         this.outdated = new OutdatedInstallation(installation);
         this.output = output;
+        this.host = hosts.apply(file, config);
+        this.plainMaster = new PlainMaster(config, host, UnitsCheck.unitOf(file), output);
     }
 
     private static Optional<Path> renamedFile(Path file) {
@@ -88,25 +95,48 @@ public final class NodeLeave {
         return config;
     }
 
-    /** Returns whether an earlier run has passed the commit point. */
-    public boolean isCommitted() {
-        return renamedFile(file).isPresent();
+    /** Returns whether a run with this configuration file was interrupted after the commit point. */
+    public static boolean isCommitted(Path configFile) {
+        return renamedFile(configFile).isPresent();
     }
 
-    /** Records that this node is the leader of an epoch, and that no other node can take over. */
+    /**
+     * Excludes other runs until the result is closed. Otherwise one could let the other nodes take over again while
+     * another stops the agent.
+     */
+    public Closeable excludeOtherRuns() throws IOException {
+        try {
+            InstanceLock lock = InstanceLock.acquire(data.resolve("leave"));
+            return lock::close;
+        } catch (IOException e) {
+            throw new IOException("could not lock " + data + ": run only one `mfsha leave` at a time, as root", e);
+        }
+    }
+
+    /** See {@link Dissolution#recordLastLeader}. */
     public void recordLastLeader(long epoch) throws IOException {
-        DurableFile.write(data.resolve("last-leader"), List.of(Long.toString(epoch)));
+        new Dissolution(data).recordLastLeader(epoch);
     }
 
-    /** Returns whether {@link #recordLastLeader} was called in the latest epoch that this node knows. */
+    /** See {@link Dissolution#forgetLastLeader}. */
+    public void forgetLastLeader() throws IOException {
+        new Dissolution(data).forgetLastLeader();
+    }
+
+    /** See {@link Dissolution#dissolvedBy}. */
+    public Optional<String> dissolvedBy() throws IOException {
+        return new Dissolution(data).dissolvedBy();
+    }
+
+    /** Returns whether this node was recorded as the last leader in the latest epoch that it knows. */
     private boolean isLastLeader() throws IOException {
-        Optional<List<String>> recorded = DurableFile.read(data.resolve("last-leader"));
+        Optional<Long> recorded = new Dissolution(data).lastLeaderEpoch();
         return recorded.isPresent()
                 && recorded.get()
-                        .equals(List.of(Long.toString(new VoterStateFile(data.resolve("voter-state"))
+                        == new VoterStateFile(data.resolve("voter-state"))
                                 .load()
                                 .accepted()
-                                .epoch())));
+                                .epoch();
     }
 
     /**
@@ -117,7 +147,7 @@ public final class NodeLeave {
     public void check(Optional<Status> status) throws IOException {
         // With --force, the voter state may be unreadable.
         boolean lastLeader = !rules.force() && isLastLeader();
-        rules.checkNode(config.cluster().self().kind(), status, lastLeader, this::isVirtualIpServed);
+        rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
     }
 
     /** Describes the metadata that the plain mfsmaster would load, or fails if it cannot be used. */
@@ -131,14 +161,22 @@ public final class NodeLeave {
         return rules.source(Catalogue.ofPossiblyDamagedNode(data));
     }
 
-    /** Stops the agent, undoes its changes to the network, prepares MASTER_DATA_PATH, and commits. */
-    public void commit() throws IOException, InterruptedException {
-        if (isSystemdUnit()) {
-            run("systemctl", "disable", "--now", UnitsCheck.unitOf(file));
+    /**
+     * Stops the agent, undoes its changes to the network, prepares MASTER_DATA_PATH, and commits.
+     *
+     * @param status the result of the last {@link #check}; empty if the agent is not running
+     */
+    public void commit(Optional<Status> status) throws IOException, InterruptedException {
+        if (rules.master() && status.filter(LeaveRules::isServing).isPresent()) {
+            plainMaster.prepare();
+            host.rememberConnections();
+        }
+        if (host.hasSystemd()) {
+            host.run("systemctl", "stop", UnitsCheck.unitOf(file));
         }
         try (InstanceLock _ = lock()) {
             if (config.cluster().self().kind().hasReplica()) {
-                cleanUpCandidate();
+                cleanUpCandidate(status.flatMap(Status::leader).isPresent());
             }
             Files.move(
                     file,
@@ -156,49 +194,37 @@ public final class NodeLeave {
         }
     }
 
-    private void cleanUpCandidate() throws IOException, InterruptedException {
+    /** @param wasServing whether the cluster had a leader until this run stopped the agent */
+    private void cleanUpCandidate(boolean wasServing) throws IOException, InterruptedException {
         ImportPermit permit = ImportPermit.of(config);
-        boolean unmanaged = MasterProcess.find(installation).isPresent();
+        boolean unmanaged = host.isMasterRunning();
         // Before the adoption, the virtual IP and MASTER_DATA_PATH belong to the operator's mfsmaster.
-        var launcher = new MasterLauncher(
-                config, data.resolve("run"), () -> unmanaged || permit.isGranted(), MasterLauncher.Kernel.ofThisHost());
-        launcher.awaitOrphanExit();
-        launcher.removeStaleVirtualIp();
-        // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
-        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
-                .close();
-        switch (rules.installation(unmanaged, permit.isOutdated(), this::isVirtualIpServed)) {
+        host.cleanUpAfterAgent(unmanaged || permit.isGranted());
+        switch (rules.installation(unmanaged, permit.isOutdated())) {
             case EXPORT -> {
-                install(metadata(), launcher.ownership());
+                install(metadata(wasServing));
                 outdated.release();
             }
             case ARCHIVE -> {
-                archiveInstallation();
+                outdated.renameFiles();
                 outdated.release();
             }
             case KEEP -> {}
         }
     }
 
-    /** Returns whether an mfsmaster on any host accepts connections at the virtual IP. */
-    private boolean isVirtualIpServed() {
-        try (var socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(
-                            config.virtualIpAddresses().getFirst(),
-                            config.master().ports().clients()),
-                    CONNECT_TIMEOUT_MILLIS);
-            return true;
-        } catch (IOException _) {
-            return false; // The expected result: no host has the address, or no process listens.
-        }
-    }
-
-    private Path metadata() throws IOException, InterruptedException {
+    private Path metadata(boolean wasServing) throws IOException, InterruptedException {
         if (rules.metadata().isPresent()) {
             return rules.metadata().get().toRealPath();
         }
-        check(Optional.empty()); // The agent may have learned of another leader before it stopped.
+        if (!rules.force() && !isLastLeader()) {
+            throw new IOException("the epoch changed while the agent was stopping, so another node may have newer"
+                    + " metadata: start the agent, and run this command again on the leader");
+        }
+        Optional<Path> saved = wasServing ? rules.savedAtExit(Catalogue.ofNode(data)) : Optional.empty();
+        if (saved.isPresent()) {
+            return saved.get();
+        }
         LeaveRules.Source source = source();
         return new Restorer(config.masterFiles(), output, new Progress())
                 .skipping(rules.skipped())
@@ -206,16 +232,20 @@ public final class NodeLeave {
                 .path();
     }
 
-    private void install(Path metadata, Ownership ownership) throws IOException {
+    private void install(Path metadata) throws IOException {
+        Ownership ownership =
+                Ownership.of(MasterUser.of(MasterConfigFile.read(config.master().cfg())));
         if (Files.notExists(installation)) {
             ownership.apply(Files.createDirectories(installation));
         }
         Path temporary = installation.resolve("mfsha.new");
         Files.deleteIfExists(temporary);
-        DurableFile.createUnsynced(temporary, Files.getPosixFilePermissions(metadata), Content.of(metadata));
+        if (rules.metadata().isPresent() || !tryLink(temporary, metadata)) {
+            DurableFile.createUnsynced(temporary, Files.getPosixFilePermissions(metadata), Content.of(metadata));
+        }
         ownership.apply(temporary);
         DurableFile.fsyncFile(temporary);
-        archiveInstallation();
+        outdated.renameFiles();
         try {
             new Charts(data).installInto(installation, ownership);
         } catch (IOException e) {
@@ -224,19 +254,29 @@ public final class NodeLeave {
         DurableFile.install(temporary, installation.resolve("metadata.mfs"));
     }
 
-    private void archiveInstallation() throws IOException {
-        Path archive = Files.createTempDirectory(data, "outdated-");
-        DurableFile.fsyncDirectory(data);
-        for (Path old : outdated.files()) {
-            DurableFile.move(old, archive.resolve(old.getFileName()));
+    /** Saves the time of a copy. mfsmaster renames a metadata file, but never writes to it again (metadata.c). */
+    private static boolean tryLink(Path link, Path existing) {
+        try {
+            Files.createLink(link, existing);
+            return true;
+        } catch (IOException _) {
+            return false; // The two directories are on different file systems. A copy reports any other cause.
         }
     }
 
-    /** Archives DATA_PATH and the configuration file, and starts the plain mfsmaster if this host is to run it. */
+    /**
+     * Disables the agent, archives DATA_PATH and the configuration file, and starts the plain mfsmaster if this host is
+     * to run it.
+     *
+     * @throws IOException also if this host has left, but did not start its mfsmaster because another one serves
+     */
     public void finish() throws IOException, InterruptedException {
         Path renamed = renamedFile(file).orElseThrow();
         boolean asMaster = renamed.toString().endsWith(LEAVING_AS_MASTER);
         rules.checkResumption(asMaster);
+        if (host.hasSystemd()) { // After a reboot, systemd keeps trying to start the agent.
+            host.run("systemctl", "disable", "--no-reload", "--now", UnitsCheck.unitOf(file));
+        }
         // The time of the commit gives the same name in every run. DATA_PATH itself may be a mount point.
         String name = ARCHIVE_PREFIX
                 + DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT)
@@ -253,56 +293,33 @@ public final class NodeLeave {
         }
         DurableFile.fsyncDirectory(archive);
         DurableFile.fsyncDirectory(data);
-        if (asMaster) {
-            startMaster();
+        boolean superseded = asMaster && plainMaster.hasRival();
+        if (superseded) {
+            outdated.blockStart();
+            outdated.renameFiles();
+        } else {
+            if (asMaster) {
+                plainMaster.start();
+            }
+            archiveOutdatedFiles(archive);
         }
         Files.move(renamed, Path.of(file + "." + name));
         DurableFile.fsyncParent(file);
         output.accept("This host has left the cluster. Its data is in " + archive);
+        if (superseded) {
+            throw new IOException("another mfsmaster serves at the virtual IP, so the metadata in " + installation
+                    + " is outdated: do NOT start an mfsmaster with it");
+        }
     }
 
-    private void startMaster() throws IOException, InterruptedException {
-        if (!LeaveRules.mayStartMaster(
-                isVirtualIpServed(), MasterProcess.find(installation).isPresent())) {
-            outdated.blockStart();
-            outdated.renameFiles();
-            output.accept("Another mfsmaster serves at the virtual IP, so the metadata in " + installation
-                    + " is outdated: do NOT start an mfsmaster with it.");
-            return;
-        }
-        String addresses = VirtualIpConfig.format(config.virtualIps());
-        if (config.cluster().isExternal()) {
-            output.accept("Stop the failover manager on all hosts, and then add " + addresses + " to this host.");
-        } else {
-            for (VirtualIpConfig virtualIp : config.virtualIps()) {
-                run("ip", "address", "replace", virtualIp.cidr(), "dev", virtualIp.interfaceName());
+    /** Comes last, because it may have to copy gigabytes to another file system. */
+    private void archiveOutdatedFiles(Path archive) throws IOException {
+        if (config.cluster().self().kind().hasReplica() && !outdated.isMarked()) {
+            for (Path old : outdated.renamedFiles()) {
+                Path target = archive.resolve(old.getFileName());
+                Files.deleteIfExists(target); // The copy of an interrupted run may be incomplete.
+                DurableFile.move(old, target);
             }
-        }
-        if (isSystemdUnit()
-                && config.master().cfg().equals(ConfigReader.DEFAULT_FILE.resolveSibling("mfsmaster.cfg"))) {
-            run("systemctl", "unmask", "moosefs-master");
-            run("systemctl", "enable", "--now", "moosefs-master");
-            output.accept("Started and enabled the service moosefs-master.");
-        } else {
-            output.accept("Start mfsmaster now: " + config.master().program() + " -c "
-                    + config.master().cfg() + " start");
-        }
-        output.accept(
-                "Add " + addresses + " to this host's boot configuration, and run `mfsha leave` on all other nodes.");
-    }
-
-    /** Returns whether a unit of the mfsha package reads this configuration file. */
-    private boolean isSystemdUnit() {
-        return Files.isDirectory(Path.of("/run/systemd/system"))
-                && file.toString().matches("/etc/mfs/([^/]+/)?mfsha\\.cfg");
-    }
-
-    private static void run(String... command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command).inheritIO().start();
-        if (!process.waitFor(COMMAND_TIMEOUT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-            process.destroyForcibly();
-            throw new IOException(
-                    "`" + String.join(" ", command) + "` failed: fix the cause, and run this command again");
         }
     }
 }

@@ -198,7 +198,16 @@ public final class Api {
      * @param user the operator's user name
      * @param reason the reason that is shown to other operators; may be empty
      */
-    public record SetMaintenance(String node, boolean enabled, String user, String reason) {}
+    public record SetMaintenance(String node, boolean enabled, String user, String reason) {
+        /**
+         * The reason with which {@code mfsha leave} dissolves the cluster, or undoes that. An agent of 0.2.0 turns
+         * maintenance mode on or off instead, and shows this text. It must not change, because 0.2.0 sends it too.
+         */
+        public static final String DISSOLUTION = "mfsha leave: do NOT end this while a plain mfsmaster serves";
+
+        /** The reply to a dissolution. An agent of 0.2.0 gives another one. */
+        public static final String DISSOLVED = "dissolved";
+    }
 
     /** A change of the membership. */
     public sealed interface MemberChange {}

@@ -2,6 +2,7 @@ package org.mfsha.agent.cluster.status;
 
 /** Identifies the reason why the cluster has no leader. The labels are published in the status, and must not change. */
 public enum NoLeaderId {
+    DISSOLVED,
     SUPERSEDED,
     PAUSED,
     NO_QUORUM,

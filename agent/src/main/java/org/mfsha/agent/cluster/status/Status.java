@@ -62,19 +62,20 @@ public record Status(
 
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
-        return with(takeover, problems);
+        return with(takeover, problems, noLeaderId);
     }
 
     /**
      * Returns a copy for the commands of a release. They reject an unknown problem ID, and query this agent after a
-     * downgrade until it is restarted, so such a problem is listed as {@code agent-outdated}.
+     * downgrade until it is restarted, so such a problem is listed as {@code agent-outdated}. An unknown
+     * {@code noLeaderId} is omitted.
      *
      * @param release empty for 0.1.0, which does not send its version
      */
     public Status forRelease(Optional<String> release) {
-        Predicate<ProblemId> unknown = id -> ADDED_LATER.contains(id)
-                ? release.orElse("0.2.0").equals("0.2.0")
-                : ADDED_IN_0_2.contains(id) && release.isEmpty();
+        boolean isOlder = release.orElse("0.2.0").equals("0.2.0");
+        Predicate<ProblemId> unknown =
+                id -> ADDED_LATER.contains(id) ? isOlder : ADDED_IN_0_2.contains(id) && release.isEmpty();
         return with(
                 lastTakeover,
                 problems.stream()
@@ -82,15 +83,16 @@ public record Status(
                                 ? ProblemId.AGENT_OUTDATED.problem(
                                         "[" + problem.id().label() + "] " + problem.message())
                                 : problem)
-                        .toList());
+                        .toList(),
+                noLeaderId.filter(id -> !isOlder || id != NoLeaderId.DISSOLVED));
     }
 
-    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed) {
+    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed, Optional<NoLeaderId> reasonId) {
         return new Status(
                 node,
                 leader,
                 noLeaderReason,
-                noLeaderId,
+                reasonId,
                 epoch,
                 leaseRemainingMillis,
                 virtualIp,

@@ -137,7 +137,7 @@ final class HostVirtualIp implements VirtualIp {
         return used.isEmpty()
                 ? Optional.empty()
                 : Optional.of("another program, probably an unmanaged mfsmaster, is listening on ports " + used
-                        + " of this host: stop it (systemctl mask --now moosefs-master)");
+                        + " of this host: stop it (systemctl mask --now --no-reload moosefs-master)");
     }
 
     @Override

@@ -118,7 +118,7 @@ final class HostChecksTest {
         void reportsOtherMfsmasterThatUsesMasterPorts() {
             Finding finding = onlyFinding(new PortsCheck(List.of(MASTER), 9430, OptionalLong.empty()));
             assertThat(finding.summary()).contains("9421", "mfsmaster 77");
-            assertThat(finding.remedy()).contains("systemctl mask --now moosefs-master");
+            assertThat(finding.remedy()).contains("systemctl mask --now --no-reload moosefs-master");
         }
 
         @Test

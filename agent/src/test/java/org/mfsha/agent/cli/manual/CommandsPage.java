@@ -78,6 +78,10 @@ public final class CommandsPage {
                         "DATA_PATH/voter-state, in-sync, election-settings, session, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
+                .item(
+                        "DATA_PATH/dissolved, last-leader",
+                        "exist after `mfsha leave --master` has dissolved the cluster: the first on the other nodes,"
+                                + " and the second on the node that runs it")
                 .item("DATA_PATH/left-TIME", "the former content of `DATA_PATH`, archived by `mfsha leave`")
                 .item("DATA_PATH/maintenance", "exists while this node is in maintenance mode (`mfsha maintenance`)")
                 .item(

@@ -59,12 +59,17 @@ final class LeaveRulesTest {
             '',               stopped, true,  true,  allowed
             --master,         m1,      false, true,  allowed
             --master,         m2,      true,  true,  is not the leader
-            --master,         none,    true,  false, is not the leader
+            --master,         none,    false, false, is not the leader
+            --master,         none,    true,  false, allowed
             --master,         stopped, false, false, is not the leader
             --master,         stopped, true,  false, allowed
+            --master,         stopped, true,  true,  is already serving
             --master --force, stopped, false, false, allowed
-            --master --force, none,    false, false, this one is running
-            --master --force, m1,      false, true,  this one is running
+            --master --force, stopped, false, true,  is already serving
+            --master --force, none,    false, false, allowed
+            --master --force, none,    false, true,  is already serving
+            --master --force, m1,      false, true,  m1 is the leader
+            --master --force, m2,      false, false, m2 is the leader
             """)
     void keepsTheNewestMetadataInService(
             String options, String leader, boolean lastLeader, boolean served, String expected) {
@@ -81,7 +86,7 @@ final class LeaveRulesTest {
     }
 
     @Test
-    void onlyOtherCandidatesNeedMaintenanceMode() {
+    void dissolvesAllOtherNodesWithMetadataButRequiresOnlyTheCandidates() {
         Status status = status(
                 "m1",
                 node("m1", NodeKind.CANDIDATE, true),
@@ -90,7 +95,7 @@ final class LeaveRulesTest {
                 node("r1", NodeKind.REMOTE, false));
 
         assertThat(verdict(MASTER, Optional.of(status), false, true)).isEqualTo("allowed");
-        assertThat(LeaveRules.otherCandidates(status)).map(NodeStatus::name).containsExactly("m2");
+        assertThat(LeaveRules.otherReplicas(status)).map(NodeStatus::name).containsExactly("m2", "r1");
     }
 
     @Test
@@ -131,11 +136,9 @@ final class LeaveRulesTest {
                 .hasMessageContaining("no checkpoint is available");
     }
 
-    @ParameterizedTest
-    @CsvSource({"true, false", "false, true"})
-    void evenForceStartsNoSecondMaster(boolean unmanaged, boolean served) {
-        assertThatThrownBy(() -> FORCED.installation(unmanaged, true, () -> served))
-                .hasMessageContaining("omit --master");
+    @Test
+    void evenForceDoesNotReplaceTheMetadataOfARunningMaster() {
+        assertThatThrownBy(() -> FORCED.installation(true, true)).hasMessageContaining("omit --master");
     }
 
     @ParameterizedTest
@@ -147,14 +150,6 @@ final class LeaveRulesTest {
     })
     void movesOnlyOutdatedMetadataThatNoMasterUses(
             String options, boolean unmanaged, boolean outdated, LeaveRules.Installation expected) throws IOException {
-        assertThat(rules(options).installation(unmanaged, outdated, () -> false))
-                .isEqualTo(expected);
-    }
-
-    @Test
-    void resumedRunStartsNoMasterIfAnotherHostServes() {
-        assertThat(LeaveRules.mayStartMaster(false, false)).isTrue();
-        assertThat(LeaveRules.mayStartMaster(true, true)).isTrue();
-        assertThat(LeaveRules.mayStartMaster(true, false)).isFalse();
+        assertThat(rules(options).installation(unmanaged, outdated)).isEqualTo(expected);
     }
 }

@@ -1,0 +1,73 @@
+package org.mfsha.agent.admin.operations;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.Caller;
+import org.mfsha.agent.cluster.rpc.Operation;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.storage.Dissolution;
+import org.mfsha.core.NodeId;
+
+/**
+ * Keeps this node from taking over because another node runs {@code mfsha leave --master}, or undoes that for
+ * {@code mfsha leave --cancel}. It runs no hooks, because it must work during an outage. Thread-safe.
+ *
+ * <p>Only two nodes may undo it: the one that has dissolved the cluster, and a leader. The request then comes from that
+ * node's agent, which cannot run once its host has been given to a plain mfsmaster.
+ */
+public final class DissolveOperation implements Operation<Api.SetMaintenance, String> {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private final Dissolution dissolution;
+    private final CoreClient core;
+
+    DissolveOperation(Dissolution dissolution, CoreClient core) {
+        this.dissolution = dissolution;
+        this.core = core;
+    }
+
+    @Override
+    public String run(Api.SetMaintenance request, Caller caller) throws OperationException {
+        try {
+            return request.enabled() ? dissolve(caller.origin()) : cancel(request.node(), caller.origin());
+        } catch (IOException e) {
+            throw new OperationException("could not persist whether the cluster is dissolved: " + e.getMessage());
+        }
+    }
+
+    private String dissolve(String origin) throws IOException, OperationException {
+        if (core.view().leading().isPresent()) {
+            throw isLeader();
+        }
+        dissolution.recordDissolvedBy(origin);
+        core.notifySelfChanged();
+        if (!core.await(view -> !view.localStatus().hot(), TIMEOUT)) {
+            throw new OperationException("this node could still take over: try again");
+        }
+        if (core.view().leading().isPresent()) { // It has won an election meanwhile.
+            dissolution.forgetDissolvedBy();
+            throw isLeader();
+        }
+        return Api.SetMaintenance.DISSOLVED;
+    }
+
+    private static OperationException isLeader() {
+        return new OperationException("this node is the leader: run `mfsha leave --master` there");
+    }
+
+    private String cancel(String self, String origin) throws IOException, OperationException {
+        Optional<String> lastLeader = dissolution.dissolvedBy();
+        if (lastLeader.isPresent()
+                && !lastLeader.get().equals(origin)
+                && !core.view().leader().map(NodeId::name).equals(Optional.of(origin))) {
+            throw new OperationException("a plain mfsmaster may be serving on " + lastLeader.get()
+                    + ", so `mfsha leave --cancel` must be run there");
+        }
+        dissolution.forgetDissolvedBy();
+        core.notifySelfChanged();
+        return self + " may become the leader again";
+    }
+}

@@ -1,0 +1,138 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Host;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.net.ArpSocket;
+import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.MacAddress;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.linux.net.TcpTickle;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/** Implements {@link LeavingHost} with the programs and the kernel of this host. Not thread-safe. */
+final class RealLeavingHost implements LeavingHost {
+    private static final Duration COMMAND_TIMEOUT = Duration.ofHours(1);
+    private static final Duration ARP_TIMEOUT = Duration.ofMillis(200);
+
+    private final Path file;
+    private final Config config;
+    private List<TcpConnections.Connection> connections = List.of();
+
+    /** @param file the absolute path that the configuration file had before the command renamed it */
+    RealLeavingHost(Path file, Config config) {
+        this.file = file;
+        this.config = config;
+    }
+
+    @Override
+    public boolean hasSystemd() {
+        return Files.isDirectory(Path.of("/run/systemd/system"))
+                && file.toString().matches("/etc/mfs/([^/]+/)?mfsha\\.cfg");
+    }
+
+    @Override
+    public boolean hasMasterUnit() {
+        return hasSystemd() && config.master().cfg().equals(ConfigReader.DEFAULT_FILE.resolveSibling("mfsmaster.cfg"));
+    }
+
+    @Override
+    public String run(String... command) throws IOException, InterruptedException {
+        // The operator's working directory, PWD and PATH may be on MooseFS.
+        var builder = new ProcessBuilder("/usr/bin/env")
+                .directory(new File("/"))
+                .redirectError(ProcessBuilder.Redirect.INHERIT);
+        builder.command().addAll(List.of(command));
+        builder.environment().clear();
+        builder.environment().put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+        // Debian's update-rc.d would reload systemd in spite of --no-reload.
+        builder.environment().put("SYSTEMCTL_SKIP_SYSV", "1");
+        Process process = builder.start();
+        if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
+            process.destroyForcibly();
+            throw new IOException(
+                    "`" + String.join(" ", command) + "` failed: fix the cause, and run this command again");
+        }
+        // The output is at most one line, which fits into the pipe.
+        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    }
+
+    @Override
+    public boolean isMasterRunning() throws IOException {
+        return MasterProcess.find(config.master().dataPath()).isPresent();
+    }
+
+    @Override
+    public boolean isMasterListening() throws IOException {
+        return !TcpConnections.listening(Set.of(config.master().ports().clients()))
+                .isEmpty();
+    }
+
+    @Override
+    public boolean isServedElsewhere() {
+        VirtualIpConfig first = config.virtualIps().getFirst();
+        return !Host.local().hasAddress(first.address())
+                && MasterProbe.acceptsConnections(new InetSocketAddress(
+                        first.address(), config.master().ports().clients()));
+    }
+
+    @Override
+    public Optional<String> otherOwnerOfVirtualIp() throws IOException {
+        VirtualIpConfig first = config.virtualIps().getFirst();
+        List<MacAddress> own = InterfaceAddresses.macs();
+        try (ArpSocket arp = ArpSocket.open(first.interfaceName())) {
+            return arp.probe(first.address(), ARP_TIMEOUT)
+                    .filter(owner -> !own.contains(owner))
+                    .map(Object::toString);
+        }
+    }
+
+    @Override
+    public void rememberConnections() throws IOException {
+        connections = TcpConnections.established(
+                config.virtualIpAddresses(), config.master().ports().all());
+    }
+
+    @Override
+    public void cleanUpAfterAgent(boolean keepAddress) throws IOException, InterruptedException {
+        var launcher = new MasterLauncher(
+                config,
+                config.local().dataPath().resolve("run"),
+                () -> keepAddress,
+                MasterLauncher.Kernel.ofThisHost());
+        launcher.awaitOrphanExit();
+        launcher.removeStaleVirtualIp();
+        // Opening replaces the firewall and routing rules of an agent that has crashed, and closing deletes them.
+        VirtualIp.open(config.virtualIps(), config.master().ports(), new KnownConnections())
+                .close();
+    }
+
+    @Override
+    public void announce() throws IOException {
+        for (VirtualIpConfig virtualIp : config.virtualIps()) {
+            if (!virtualIp.isRouted()) {
+                try (ArpSocket arp = ArpSocket.open(virtualIp.interfaceName())) {
+                    arp.announce(virtualIp.address());
+                }
+            }
+        }
+        for (TcpConnections.Connection connection : connections) {
+            TcpTickle.send(connection.local(), connection.remote());
+        }
+    }
+}

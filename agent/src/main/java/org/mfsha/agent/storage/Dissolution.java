@@ -1,0 +1,84 @@
+package org.mfsha.agent.storage;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.moosefs.files.DurableFile;
+
+/**
+ * Stores on one node that {@code mfsha leave --master} is dissolving the cluster. The node that runs the command is the
+ * <i>last leader</i>. It first makes all other nodes with metadata record its name, which keeps them from taking over,
+ * and then records its own epoch. Thread-safe. Only one process may modify each of the two records.
+ */
+public final class Dissolution {
+    private final Path dissolvedFile;
+    private final Path lastLeaderFile;
+    private volatile Optional<String> dissolvedBy;
+
+    /**
+     * Loads the state from {@code DATA_PATH}.
+     *
+     * @throws IOException if a file is corrupt, so that it is unknown whether this node may become the leader
+     */
+    public Dissolution(Path dataPath) throws IOException {
+        this.dissolvedFile = dataPath.resolve("dissolved");
+        this.lastLeaderFile = dataPath.resolve("last-leader");
+        try {
+            this.dissolvedBy = DurableFile.read(dissolvedFile).map(lines -> String.join(" ", lines));
+        } catch (IOException e) {
+            throw new IOException(e.getMessage() + "; remove the file only if no plain mfsmaster has been started", e);
+        }
+    }
+
+    /** Returns the node that has dissolved the cluster; empty if no other node has. */
+    public Optional<String> dissolvedBy() {
+        return dissolvedBy;
+    }
+
+    /** Returns why this node must not become the leader, with the remedies. The text fits into a heartbeat. */
+    public Optional<String> blocker() {
+        return dissolvedBy.map(node -> "the cluster was dissolved by `mfsha leave --master` on " + node
+                + ". If it has finished, run `mfsha leave` on all other nodes. Otherwise repeat it, or undo it there"
+                + " with `mfsha leave --cancel`");
+    }
+
+    /** Records that another node is dissolving the cluster. This node is then no longer the last leader. */
+    public synchronized void recordDissolvedBy(String node) throws IOException {
+        forgetLastLeader();
+        DurableFile.write(dissolvedFile, List.of(node));
+        dissolvedBy = Optional.of(node);
+    }
+
+    /** Undoes {@link #recordDissolvedBy}. */
+    public synchronized void forgetDissolvedBy() throws IOException {
+        delete(dissolvedFile);
+        dissolvedBy = Optional.empty();
+    }
+
+    /** Records that this node is the leader of an epoch, and that no other node can take over. */
+    public void recordLastLeader(long epoch) throws IOException {
+        DurableFile.write(lastLeaderFile, List.of(Long.toString(epoch)));
+    }
+
+    /** Undoes {@link #recordLastLeader}. It must precede anything that lets another node take over again. */
+    public void forgetLastLeader() throws IOException {
+        delete(lastLeaderFile);
+    }
+
+    /** Returns the epoch that was passed to {@link #recordLastLeader}. Reads the file, which a command writes. */
+    public Optional<Long> lastLeaderEpoch() throws IOException {
+        try {
+            return DurableFile.read(lastLeaderFile).map(lines -> Long.valueOf(String.join(" ", lines)));
+        } catch (NumberFormatException e) {
+            throw new IOException(lastLeaderFile + " does not contain an epoch: remove the file", e);
+        }
+    }
+
+    private static void delete(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            DurableFile.fsyncParent(file);
+        }
+    }
+}
