@@ -93,6 +93,7 @@ public final class Agent implements AutoCloseable {
     private final SystemdNotifier systemd;
     private final CoreLoop core;
     private final HeartbeatSender heartbeats;
+    private final StatusCollector status;
     private final AgentOperations operations;
     private final WebServer web;
     private Optional<ControlServer> control = Optional.empty();
@@ -188,7 +189,7 @@ public final class Agent implements AutoCloseable {
                 failed::countDown);
 
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
-        var status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
+        this.status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings()::reloaded);
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters());
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
@@ -364,7 +365,7 @@ public final class Agent implements AutoCloseable {
         systemd.notifyStopping();
         readiness.close();
         if (!node.stopForPlainMaster(() -> systemd.extendTimeout(LeaderController.SAVE_TIMEOUT.plusMinutes(1)))) {
-            operations.resignBeforeShutdown();
+            handOver();
         }
         timer.shutdownNow();
         if (control.isPresent()) {
@@ -379,5 +380,15 @@ public final class Agent implements AutoCloseable {
         node.close();
         cluster.network().close();
         lock.close();
+    }
+
+    private void handOver() {
+        // Before the switchover, because the successor's first list of connections is incomplete.
+        boolean hasChunkserver =
+                LocalChunkserver.exists(connections, config.master().ports().chunkservers());
+        operations.resignBeforeShutdown();
+        if (hasChunkserver && LocalChunkserver.awaitDispensable(cluster.view(), status::collect)) {
+            operations.resignBeforeShutdown(); // This node may have been elected meanwhile.
+        }
     }
 }

@@ -301,6 +301,9 @@ final class ArchitectureTest {
                 // Polls until a plain mfsmaster listens, which systemd does not report.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.setup.PlainMaster")
                 .and()
+                // Polls the state of another node's mfsmaster during the shutdown.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.runtime.LocalChunkserver")
+                .and()
                 // Polls until its own server listens, which no other caller waits for.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
                 .and()

@@ -62,9 +62,14 @@ final class Machine implements AutoCloseable {
         Commands.run("kill", "-KILL", initPid);
     }
 
+    /** Waits until all processes of the machine have exited. */
+    void awaitShutdown() throws IOException, InterruptedException, TimeoutException {
+        Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
+    }
+
     /** Waits until the machine has shut down, and boots it with its files but without a network. */
     void bootAfterShutdown() throws IOException, InterruptedException, TimeoutException {
-        Await.until("the machine to shut down", TIMEOUT, () -> Files.notExists(Path.of("/proc", initPid)));
+        awaitShutdown();
         script.getOutputStream().write('\n');
         script.getOutputStream().flush();
         initPid = Optional.ofNullable(

@@ -19,7 +19,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Tests {@code mfsha leave --master} on machines with systemd, whose candidates have a MooseFS mount in
+ * Tests {@code mfsha leave --master} and a reboot on machines with systemd, whose candidates have a MooseFS mount in
  * their fstab. The tests print how long a client has waited. {@code -Dmfsha.files=N} sets the size of the file system.
  */
 @Tag("long")
@@ -168,6 +168,28 @@ class SystemdLabTest {
         System.out.println("outage that mfsha leave --master --force ends: " + client.longestWaits());
         assertThat(shell("m2", "systemctl is-enabled moosefs-master")).isEqualTo("enabled");
         assertAcknowledgedLinesAreServed("m2");
+    }
+
+    @Test
+    void chunkserverOfRebootingLeaderStopsAfterItHasJoinedTheSuccessor() throws Exception {
+        shell("m1", "mfsha switchover");
+        awaitProtectedLeader("m2");
+        System.out.println("mfsha switchover: " + client.longestWaits());
+
+        hosts.machine("m2").attempt("systemctl", "reboot"); // The shutdown may kill the command.
+        hosts.machine("m2").awaitShutdown();
+        System.out.println("shutdown of a leader with a chunkserver and a mount: " + client.longestWaits());
+        hosts.awaitReboot("m2");
+        awaitProtectedLeader("m1");
+        System.out.println("return of that host: " + client.longestWaits());
+
+        // The entry turns on the temporary maintenance mode (csdb.c, CSDB_OP_MAINTENANCETMP).
+        String epoch = "%06d".formatted(hosts.leader().orElseThrow().epoch());
+        assertThat(shell("m1", "cat /var/lib/mfsha/leader-log/*" + epoch + "* | grep CSDBOP || true"))
+                .contains("CSDBOP(6,");
+        assertThat(shell("m2", "journalctl --unit=mfsha --unit=moosefs-chunkserver --output=cat"))
+                .containsSubsequence("Stopped mfsha", "Stopping moosefs-chunkserver");
+        assertAcknowledgedLinesAreServed("m1");
     }
 
     /** Kills {@code mfsha leave} before or after it runs systemctl with a verb, such as {@code before-stop}. */
