@@ -335,10 +335,12 @@ final class LeadershipTest {
 
         String expected = "the link is down; no other node can take over: no hot standby is available";
         Await.until(expected, () -> {
-            node.poll(Duration.ZERO).map(EventQueue.Entry.SubmittedCommand.class::cast).ifPresent(request -> {
-                assertThat(request.command()).isEqualTo(new Event.SwitchoverDryRun(Optional.empty()));
-                request.result().complete(new Action.CommandResult(false, "no hot standby is available"));
-            });
+            node.poll(Duration.ZERO)
+                    .map(EventQueue.Entry.SubmittedCommand.class::cast)
+                    .ifPresent(request -> {
+                        assertThat(request.command()).isEqualTo(new Event.SwitchoverDryRun(Optional.empty()));
+                        request.result().complete(new Action.CommandResult(false, "no hot standby is available"));
+                    });
             return node.hasProblem(expected);
         });
     }

@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -16,8 +17,9 @@ import org.mfsha.moosefs.wire.Packet;
  * formats are those of matoclserv.c, 3.0.117 and 4.59.2. Performs no I/O, and is not thread-safe.
  *
  * <p>Sizes stay small, because MooseFS does not limit the memory that a client can make mfsmaster allocate. The
- * requests also avoid three defects of docs/reference/moosefs-defects.md: they never rename a directory into itself,
- * end only writes that were granted, and omit the set-group-ID bit from the umask of a new directory.
+ * requests also avoid four defects of docs/reference/moosefs-defects.md: they never rename a directory into itself, end
+ * only writes that were granted, omit the set-group-ID bit from the umask of a new directory, and do not wait for a
+ * flock if that can crash mfsmaster.
  */
 final class RawRequests {
     static final int READ_CHUNK = 432;
@@ -33,6 +35,9 @@ final class RawRequests {
     private static final int SET_GROUP_ID = 02000;
     private static final int REMEMBERED = 12;
     private static final long CHUNK_BYTES = 1 << 26;
+    private static final int FLOCK_SHARED = 2;
+    private static final int FLOCK_EXCLUSIVE = 4;
+    private static final MooseVersion FLOCK_CRASH_FIXED = new MooseVersion(4, 58, 1);
 
     private static final List<String> UNUSUAL_NAMES =
             List.of("", ".", "..", "a/b", "a\0", "\0", "\n", ",()%", "[1,2]", " ", "\u00ff", "x".repeat(255));
@@ -74,7 +79,7 @@ final class RawRequests {
             new Kind("setxattr", 480, "#INPbbC", 2),
             new Kind("create", CREATE, "#DNmmC", 4),
             new Kind("setfacl", 490, "#IUbmmmmA", 2),
-            new Kind("flock", 492, "#VnOb", 6),
+            new Kind("flock", 492, "#VnOk", 6),
             new Kind("POSIX lock", 494, "#VnOnbbRR", 8),
             new Kind("archive", 496, "#I1U", 1),
             new Kind("open files", OPEN_FILES, "*", 3),
@@ -90,6 +95,7 @@ final class RawRequests {
             new Kind("trash path", 456, "#FP", 1), new Kind("undelete", 458, "#F", 1), new Kind("purge", 460, "#F", 1));
 
     private final Random random;
+    private final boolean mayWaitForFlock;
     private final List<Kind> ofMounts;
     private final List<Integer> files = new ArrayList<>(List.of(0));
     private final List<Integer> directories = new ArrayList<>(List.of(ROOT));
@@ -98,10 +104,11 @@ final class RawRequests {
     private final Map<String, Integer> accepted = new TreeMap<>();
     private int nextId = 1;
 
-    /** @param majorVersion the major version of MooseFS, which closes the connection after an unknown request */
-    RawRequests(Random random, int majorVersion) {
+    /** @param version the version of mfsmaster, which closes the connection after an unknown request */
+    RawRequests(Random random, MooseVersion version) {
         this.random = random;
-        this.ofMounts = Stream.concat(OF_MOUNTS.stream(), majorVersion >= 4 ? OF_MOOSEFS_4.stream() : Stream.empty())
+        this.mayWaitForFlock = version.major() < 4 || version.compareTo(FLOCK_CRASH_FIXED) >= 0;
+        this.ofMounts = Stream.concat(OF_MOUNTS.stream(), version.major() >= 4 ? OF_MOOSEFS_4.stream() : Stream.empty())
                 .flatMap(kind -> Stream.generate(() -> kind).limit(kind.weight))
                 .toList();
         Stream.concat(ofMounts.stream(), OF_THE_TRASH.stream())
@@ -187,8 +194,16 @@ final class RawRequests {
                 }
             }
             case '1' -> out.put((byte) random.nextInt(2));
-            case 'b' -> out.put((byte) random.nextInt(random.nextInt(4) == 0 ? 16 : 5));
-            case 'B' -> out.put((byte) (random.nextInt(256) & random.nextInt(256)));
+            case 'b' -> out.put((byte) smallNumber());
+            case 'k' -> {
+                int command = smallNumber();
+                boolean waits = command == FLOCK_SHARED || command == FLOCK_EXCLUSIVE;
+                out.put((byte) (waits && !mayWaitForFlock ? command - 1 : command)); // The variant that only tries.
+            }
+            case 'B' -> {
+                int mask = random.nextInt(256); // Each flag is set in a quarter of the requests.
+                out.put((byte) (mask & random.nextInt(256)));
+            }
             case 'm' -> out.putShort((short) (random.nextBoolean() ? pick(List.of(0, 0777, 022)) : random.nextInt()));
             case 'u' -> out.putShort((short) (random.nextInt() & ~SET_GROUP_ID));
             case 'n' -> out.putInt(random.nextInt(20) == 0 ? Integer.MIN_VALUE : random.nextInt(3));
@@ -206,6 +221,10 @@ final class RawRequests {
             }
             default -> throw new IllegalArgumentException("unknown field " + field);
         }
+    }
+
+    private int smallNumber() {
+        return random.nextInt(random.nextInt(4) == 0 ? 16 : 5);
     }
 
     private int anyFile(int foreign) {
@@ -267,7 +286,7 @@ final class RawRequests {
     private static void remember(List<Integer> inodes, int inode) {
         inodes.add(inode);
         if (inodes.size() > REMEMBERED) {
-            inodes.remove(1);
+            inodes.remove(/* index */ 1);
         }
     }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -48,7 +49,7 @@ final class RequestFuzzer implements AutoCloseable {
      */
     RequestFuzzer(RawSession.Connector connector, int version, int foreignInode, long seed) {
         this.random = new Random(seed);
-        this.requests = new RawRequests(random, version >> 16);
+        this.requests = new RawRequests(random, MooseVersion.ofWire(version));
         this.foreignInode = foreignInode;
         for (int i = 0; i < 2; i++) {
             readers.add(new RawSession(connector, Optional.of(READ_ONLY_EXPORT), version));

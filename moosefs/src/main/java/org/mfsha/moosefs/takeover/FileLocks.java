@@ -211,8 +211,9 @@ final class FileLocks {
     void release(long session, long inode) {
         Predicate<Lock> kept = lock -> lock.owner.session != session;
         for (Map<Long, Collection<Lock>> table : List.of(replayed, granted)) {
-            if (!table.getOrDefault(inode, List.of()).stream().allMatch(kept)) {
-                put(table, inode, table.get(inode).stream().filter(kept).toList());
+            Collection<Lock> locks = table.getOrDefault(inode, List.of());
+            if (!locks.stream().allMatch(kept)) {
+                put(table, inode, locks.stream().filter(kept).toList());
             }
         }
         cleanUp(inode);
