@@ -32,7 +32,7 @@ import org.mfsha.core.protocol.Resignation;
  * A successful campaign ends with {@link Leader#elected}.
  */
 final class Campaign extends Role {
-    private static final int MAX_BACKOFF_DOUBLINGS = 4;
+    static final int MAX_BACKOFF_DOUBLINGS = 4;
 
     final CatchUpStage catchUpStage;
     final ForcedFailover forcedFailover;
@@ -141,10 +141,13 @@ final class Campaign extends Role {
 
     // ---------------------------------------------------------------- pre-vote and vote
 
-    /** Starts a campaign for the next epoch with a pre-vote. */
+    /**
+     * Starts a campaign for the next epoch with a pre-vote. A pre-vote does not use up its epoch, so a node that keeps
+     * failing proposes the same one again. Late replies to an earlier attempt can only start a vote or abort the
+     * campaign, because {@link #requestVotes} discards the promises of the pre-vote.
+     */
     private void startPreVote() {
         long epoch = Math.max(state.highestSeen, state.voter.promised()) + 1;
-        context.observeEpoch(epoch);
         state.leadership = state.leadership.map(LeaderState::campaigning);
         long deadline = now + electionTimeout();
         var campaign = new CampaignState(

@@ -22,7 +22,7 @@ final class NodeState {
     /** This node's replica status. */
     ReplicaStatus localStatus = ReplicaStatus.EMPTY;
 
-    /** The highest epoch seen so far. */
+    /** The highest epoch seen so far, except in pre-votes. */
     long highestSeen;
 
     /**

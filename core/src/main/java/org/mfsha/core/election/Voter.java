@@ -36,7 +36,9 @@ final class Voter extends Role {
     // ---------------------------------------------------------------- votes and leases
 
     void onPropose(NodeId from, Propose propose) {
-        context.observeEpoch(propose.epoch());
+        if (!propose.preVote()) { // Otherwise two nodes without a quorum would outbid each other indefinitely.
+            context.observeEpoch(propose.epoch());
+        }
         context.send(from, replyTo(from, propose));
     }
 

@@ -98,6 +98,28 @@ final class CampaignTest {
     }
 
     @Test
+    void failedPreVotesDoNotRaiseTheEpoch() {
+        ScriptedNode c = oneOfThreeCandidates("c", "a").runFor(60_000);
+
+        assertThat(c.sent(Message.Propose.class)).extracting(Message::epoch).containsOnly(2L);
+    }
+
+    @Test
+    void preVoteOfAnotherNodeDoesNotRaiseTheEpoch() {
+        ScriptedNode c = oneOfThreeCandidates("c", "a").receive(B, new Message.Propose(2, true, hot(1, 200)));
+
+        assertThat(c.runFor(525).sent(Message.Propose.class))
+                .extracting(Message::epoch)
+                .containsOnly(2L);
+    }
+
+    @Test
+    void failedVoteUsesUpItsEpoch() {
+        assertThat(voting().runFor(1_000).sent(Message.Propose.class).getLast().epoch())
+                .isEqualTo(3);
+    }
+
+    @Test
     void doublesTheDelayAfterEachFailedCampaign() {
         ScriptedNode c = oneOfThreeCandidates("c", "a").runFor(525);
 

@@ -96,7 +96,7 @@ final class FollowerTest {
 
     static Stream<Message> messagesOfEpochSeven() {
         return Stream.of(
-                new Message.Propose(7, true, hot(1, 200)),
+                new Message.Propose(7, false, hot(1, 200)),
                 new Message.Renew(7, 1, cold(7, 200)),
                 new Message.PauseEnded(7, 1),
                 new Message.VoteDenied(2, 7, false, 0),

@@ -135,6 +135,12 @@ public final class NormalizedState {
                 .map(CampaignState::epoch);
     }
 
+    /** Returns the highest epoch that the node has seen, or for which it is campaigning. */
+    public long highestEpoch() {
+        return Math.max(
+                state.highestSeen, state.campaign.map(CampaignState::epoch).orElse(0L));
+    }
+
     /** Returns whether the node is a leader whose lease has expired. */
     public boolean isSuspended() {
         return state.leadership.filter(LeaderState::suspended).isPresent();

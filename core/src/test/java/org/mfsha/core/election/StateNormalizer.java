@@ -99,7 +99,7 @@ final class StateNormalizer {
     private CampaignBackoff normalize(CampaignBackoff backoff) {
         return new CampaignBackoff(
                 shift(backoff.backoffUntil(), 0),
-                backoff.failedAttempts(),
+                Math.min(backoff.failedAttempts(), Campaign.MAX_BACKOFF_DOUBLINGS),
                 backoff.fetchFailingSince().keySet().stream()
                         .collect(Collectors.toUnmodifiableMap(node -> node, _ -> NormalizedState.NOW)),
                 Optional.empty(),

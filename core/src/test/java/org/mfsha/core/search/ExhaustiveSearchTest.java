@@ -178,7 +178,7 @@ final class ExhaustiveSearchTest {
                         CoverageGoal.RESIGNED),
                 quickCase(
                         "three new nodes",
-                        Scenario.firstStart().with(Fault.MESSAGE_LOSS, 3),
+                        Scenario.firstStart().upToEpoch(3).with(Fault.MESSAGE_LOSS, 3),
                         CoverageGoal.LEASE_OF_EPOCH_2,
                         CoverageGoal.TWO_CAMPAIGNS_PAST_PRE_VOTE));
     }

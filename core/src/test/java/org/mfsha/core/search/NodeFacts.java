@@ -13,11 +13,11 @@ import org.mfsha.core.election.PauseView;
  * @param isServing whether the node considers its mfsmaster to be listening
  * @param suspended whether the node is a leader whose lease has expired
  * @param epoch the node's epoch if it is a leader, otherwise the epoch of the leader that it follows
- * @param highestEpoch the highest epoch that the node has seen
+ * @param highestEpoch the highest epoch that the node has seen, or for which it is campaigning
  * @param campaigning whether the node is campaigning
  * @param catchingUp whether the campaign is in the catch-up stage, waiting for earlier leases to expire or for entries
  * @param voteEpoch the epoch for which the node is collecting real promises; 0 for none
- * @param preVoting whether the campaign is in the pre-vote stage, for an epoch up to the highest that the node has seen
+ * @param preVoting whether the campaign is in the pre-vote stage
  * @param epochBumped whether the node is a leader that has bumped its epoch
  * @param resigned whether the node is announcing its resignation
  * @param paused whether the node is a paused leader, which serves without lease renewals
@@ -52,7 +52,7 @@ record NodeFacts(
                 state.isServing(),
                 state.isSuspended(),
                 view.leaderEpoch(),
-                view.highestSeen(),
+                state.highestEpoch(),
                 view.campaignStage().isPresent(),
                 view.campaignStage().filter("CatchUp"::equals).isPresent(),
                 state.voteEpoch().orElse(0L),
