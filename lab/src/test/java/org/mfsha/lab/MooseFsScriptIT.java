@@ -43,6 +43,8 @@ class MooseFsScriptIT {
             suite testing 9.3.0 'Sun, 02 Jan 2000'
             suite stable 9.2.0 'Fri, 01 Jan 2100'
             suite bookworm 9.1.0 'Fri, 01 Jan 2100'
+            suite stable-security 9.2.1 'Fri, 01 Jan 2100'
+            ln -s mirror mirror-security
             mkdir -p host/etc/apt/apt.conf.d host/etc/apt/preferences.d host/var/lib/apt/lists/partial \
             host/var/cache/apt
             echo "deb copy:$1/mirror stable main" >host/etc/apt/sources.list
@@ -96,6 +98,17 @@ class MooseFsScriptIT {
 
         assertThat(assertProvides("9.2", "9.2.0")).hasLineCount(1);
         assertThat(assertProvides("stable", "9.2.0")).contains("using its last known version");
+    }
+
+    @Test
+    void indexForTheJdkIncludesSecurityUpdates() throws Exception {
+        String script = ". $1/scripts/debian-functions && private_apt_update $1/apt stable --security"
+                + " && private_apt $1/apt apt-cache policy moosefs-master";
+
+        Result result = Commands.tryRun(List.of(
+                "env", "LC_ALL=C", "APT_CONFIG=" + root.resolve("apt.conf"), "bash", "-c", script, "-", "" + root));
+
+        assertThat(result.output()).contains("Candidate: 9.2.1-1");
     }
 
     private String assertProvides(String request, String version) throws IOException, InterruptedException {
