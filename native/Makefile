@@ -1,9 +1,11 @@
 # The programs are linked statically, so that the guard does not lock the whole C library into memory and the hook
-# client starts without dynamic linking.
+# client starts without dynamic linking. They are position-independent nevertheless, so that their addresses are random.
 CC ?= gcc
 CFLAGS ?= -O2 -g
 CFLAGS += -std=gnu11 -ffile-prefix-map=$(CURDIR)=. -pthread -Wall -Wextra -Werror -Wconversion -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
-LDFLAGS ?= -static -Wl,-z,relro,-z,now
+CFLAGS += -fstack-clash-protection
+HARDENED_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
+LDFLAGS ?= -fPIE -static-pie $(HARDENED_LINK)
 OUT := ../build/native
 
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/liblab-faults.so
@@ -13,7 +15,7 @@ $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/co
 
 # Loaded by the agent.
 $(OUT)/libmfsha-synchronous.so: replication/reply_queue.c replication/receiver.c replication/synchronous.h
-$(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared -Wl,-z,relro,-z,now
+$(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared $(HARDENED_LINK)
 
 # Used only by the lab.
 $(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c
