@@ -4,6 +4,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Stream;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.files.Printable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -158,7 +159,7 @@ public final class Cli {
     private static int reportFailure(Exception e, CommandLine command) {
         String name = command.getCommandSpec().qualifiedName();
         if (e instanceof CommandException failure) {
-            Failures.message(e).lines().forEach(text -> command.getErr().println(name + ": " + text));
+            Failures.message(e).lines().forEach(text -> command.getErr().println(name + ": " + Printable.lines(text)));
             command.getErr().flush();
             return failure.exitStatus();
         }

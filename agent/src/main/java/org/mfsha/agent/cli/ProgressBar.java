@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Terminal;
+import org.mfsha.moosefs.files.Printable;
 import picocli.CommandLine;
 
 /**
@@ -72,7 +73,7 @@ final class ProgressBar implements AutoCloseable {
     /** Erases the progress line and prints a line of regular output. */
     synchronized void println(String line) {
         clear();
-        out.println(line);
+        out.println(Printable.lines(line));
         out.flush();
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * Writes the output of an mfsmaster to a log file, and retains one rotated file. Lines that cannot be written are
@@ -35,7 +36,9 @@ final class MasterLog {
      * full disk has free space again.
      */
     void add(String line) {
-        byte[] bytes = (line + "\n").getBytes(StandardCharsets.ISO_8859_1);
+        // mfsmaster logs file names and other text from clients, which is usually UTF-8.
+        String decoded = new String(line.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        byte[] bytes = (Printable.of(decoded) + "\n").getBytes(StandardCharsets.UTF_8);
         try {
             if (Files.exists(file) && Files.size(file) >= maxBytes) {
                 Files.move(file, file.resolveSibling(file.getFileName() + ".old"), StandardCopyOption.REPLACE_EXISTING);

@@ -13,6 +13,7 @@ import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * Writes the agent's log to standard error. Lines start with a syslog priority under journald, and with a timestamp
@@ -66,12 +67,13 @@ final class Logging extends Formatter {
         if (record.getThrown() != null) {
             record.getThrown().printStackTrace(new PrintWriter(text));
         }
+        String printable = Printable.lines(text.toString());
         return journal
-                ? text.toString()
+                ? printable
                         .lines()
                         .map(line -> "<" + priority + ">" + line + "\n")
                         .collect(Collectors.joining())
-                : TIME.format(record.getInstant()) + " " + text;
+                : TIME.format(record.getInstant()) + " " + printable;
     }
 
     /** MessageFormat would group the digits, so that a PID or a version could not be copied into a command. */

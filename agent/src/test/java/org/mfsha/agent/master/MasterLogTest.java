@@ -2,6 +2,9 @@ package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,5 +46,14 @@ final class MasterLogTest {
                 .startsWith(
                         "could not write the output of mfsmaster to its log file: java.nio.file.NoSuchFileException: "
                                 + directory);
+    }
+
+    @Test
+    void fileNamesInTheLogCannotControlTheTerminal(@TempDir Path directory) throws IOException {
+        byte[] output = "file 7: \u00e4\u001b[2J\u202e".getBytes(StandardCharsets.UTF_8);
+
+        new MasterLog(directory.resolve("log"), 1_000).add(new String(output, StandardCharsets.ISO_8859_1));
+
+        assertThat(Files.readString(directory.resolve("log"))).isEqualTo("file 7: \u00e4?[2J?\n");
     }
 }

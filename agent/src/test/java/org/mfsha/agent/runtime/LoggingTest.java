@@ -32,4 +32,12 @@ final class LoggingTest {
 
         assertThat(new Logging(true).format(record)).isEqualTo("<6>INFO pid 12345, version 1234567\n");
     }
+
+    @Test
+    void quotedTextCannotControlTheTerminal() {
+        var record = new LogRecord(Level.WARNING, "file \u001b[2J\r\u202e");
+
+        assertThat(new Logging(true).format(record)).isEqualTo("<4>WARNING file ?[2J??\n");
+        assertThat(new Logging(false).format(record)).endsWith(" WARNING file ?[2J??\n");
+    }
 }

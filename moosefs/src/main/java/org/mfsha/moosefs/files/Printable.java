@@ -1,11 +1,27 @@
 package org.mfsha.moosefs.files;
 
+import java.util.regex.Pattern;
+
 /** Sanitizes untrusted text for display on an operator's terminal. */
 public final class Printable {
+    /**
+     * Matches control characters, both ASCII and C1; format characters, which are invisible or reverse the direction of
+     * the text; and Unicode's separators of lines and paragraphs.
+     */
+    private static final String UNSAFE = "\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}";
+
+    private static final Pattern IN_LINE = Pattern.compile("[" + UNSAFE + "]");
+    private static final Pattern IN_TEXT = Pattern.compile("[" + UNSAFE + "&&[^\\n\\t]]");
+
     private Printable() {}
 
-    /** Replaces each control character, both ASCII and C1 (from U+0080), with a question mark. */
+    /** Replaces each character that could control a terminal, or disguise the text, with a question mark. */
     public static String of(String text) {
-        return text.replaceAll("\\p{Cc}", "?");
+        return IN_LINE.matcher(text).replaceAll("?");
+    }
+
+    /** Like {@link #of}, but keeps line feeds and tabs. Meant for a whole message that may quote untrusted text. */
+    public static String lines(String text) {
+        return IN_TEXT.matcher(text).replaceAll("?");
     }
 }

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Severity;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * A problem or note that a doctor check reports to the operator. Immutable.
@@ -13,9 +14,15 @@ import org.mfsha.agent.cluster.status.Severity;
  * @param remedy the action that the operator should take, preferably a command; may be empty
  */
 public record Finding(ProblemId id, Severity severity, String summary, String detail, String remedy) {
-    /** Takes the severity from the table. It is a component only so that the JSON output has it. */
+    /**
+     * Takes the severity from the table. It is a component only so that the JSON output has it. Sanitizes the texts,
+     * which can quote names that other users have chosen.
+     */
     public Finding {
         severity = id.severity();
+        summary = Printable.of(summary);
+        detail = Printable.lines(detail);
+        remedy = Printable.of(remedy);
     }
 
     Finding(ProblemId id, String summary, String detail, String remedy) {
