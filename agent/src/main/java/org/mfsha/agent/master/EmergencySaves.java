@@ -3,11 +3,15 @@ package org.mfsha.agent.master;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -30,6 +34,12 @@ public final class EmergencySaves {
     private static final Pattern ORIGINAL_OR_RENAMED = Pattern.compile(Pattern.quote(NAME) + "(\\.[0-9]+)?");
     private static final List<String> DIRECTORIES =
             List.of("", "tmp", "var", "usr", "usr/share", "usr/local", "usr/local/var", "usr/local/share");
+
+    /** Limits the report, because any user can create such files in /tmp. */
+    public static final int MAX_FILES = 5;
+
+    /** Limits the time for which a request for the status waits for the search, to about a second. */
+    private static final int MAX_SEARCHED_ENTRIES = 500_000;
 
     private final Path root;
     private final MasterUser user;
@@ -123,17 +133,37 @@ public final class EmergencySaves {
         }
     }
 
-    /** Returns all emergency files on this host, including renamed ones. Each file is as large as the metadata. */
-    public List<Path> files() {
-        return directories().stream().flatMap(EmergencySaves::listIn).toList();
+    /**
+     * Returns the emergency files on this host, including renamed ones, but at most {@link #MAX_FILES}. Each file is as
+     * large as the metadata.
+     *
+     * @throws IOException if a directory cannot be searched completely
+     */
+    public List<Path> files() throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path directory : directories()) {
+            if (Files.isDirectory(directory)) { // Most hosts lack some of the directories.
+                search(directory, found);
+            }
+        }
+        return found.stream().sorted().toList();
     }
 
-    private static Stream<Path> listIn(Path directory) {
-        return Optional.ofNullable(directory.toFile().list()).stream() // Most hosts lack some of the directories.
-                .flatMap(Stream::of)
-                .filter(name -> ORIGINAL_OR_RENAMED.matcher(name).matches())
-                .sorted()
-                .map(directory::resolve);
+    private static void search(Path directory, List<Path> found) throws IOException {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+            Iterator<Path> remaining = entries.iterator();
+            for (int count = 0; found.size() < MAX_FILES && remaining.hasNext(); count++) {
+                if (count == MAX_SEARCHED_ENTRIES) {
+                    throw new IOException(directory + " has more than " + MAX_SEARCHED_ENTRIES + " entries");
+                }
+                Path entry = remaining.next();
+                if (ORIGINAL_OR_RENAMED.matcher(entry.getFileName().toString()).matches()) {
+                    found.add(entry);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
     }
 
     private List<Path> directories() {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
+import org.mfsha.moosefs.files.Directories;
 
 /** Identifies the metadata files and changelogs in a MooseFS data directory (metadata.c, changelog.c, 3.0.117). */
 public final class InstallationFiles {
@@ -31,20 +31,21 @@ public final class InstallationFiles {
      * chunkserver or a metalogger may use the same directory; their files are omitted.
      */
     public static List<Path> masterFiles(Path directory) throws IOException {
-        try (Stream<Path> files = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
-            return files.filter(file -> file.getFileName().toString().matches("(metadata|changelog)\\..*(?<!\\.empty)"))
-                    .sorted()
-                    .toList();
+        if (!Files.isDirectory(directory)) {
+            return List.of();
         }
+        return Directories.list(directory).stream()
+                .filter(file -> file.getFileName().toString().matches("(metadata|changelog)\\..*(?<!\\.empty)"))
+                .sorted()
+                .toList();
     }
 
     /** Returns the changelogs in a directory, oldest first. */
     public static List<Path> changelogs(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.getFileName().toString().matches("changelog\\.[0-9]{1,9}\\.mfs"))
-                    .sorted((left, right) -> Integer.compare(number(right), number(left)))
-                    .toList();
-        }
+        return Directories.list(directory).stream()
+                .filter(file -> file.getFileName().toString().matches("changelog\\.[0-9]{1,9}\\.mfs"))
+                .sorted((left, right) -> Integer.compare(number(right), number(left)))
+                .toList();
     }
 
     private static int number(Path changelog) {

@@ -1,8 +1,15 @@
 package org.mfsha.agent.master;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
@@ -50,6 +57,9 @@ final class MasterOutput {
     /** metadata.c, meta_dostoreall. */
     private static final String SAVE_FAILED = "can't store metadata - exiting";
 
+    /** Longer than two messages that each quote the longest changelog entry. */
+    private static final int MAX_FILE_BYTES = 512 << 10;
+
     private boolean initialized;
     private boolean terminating;
     private boolean failed;
@@ -60,6 +70,16 @@ final class MasterOutput {
     /** Returns the message in a line, without the syslog prefix and colour codes. */
     static String message(String line) {
         return DECORATION.matcher(line).replaceAll("").strip();
+    }
+
+    /** Reads the end of a file to which an mfsmaster has written its output, which can be of any size. */
+    static List<String> lastLines(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(Math.max(0, Files.size(file) - MAX_FILE_BYTES));
+            return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.ISO_8859_1)
+                    .lines()
+                    .toList();
+        }
     }
 
     synchronized void accept(String line) {
@@ -141,8 +161,9 @@ final class MasterOutput {
             return SAVE_FAILED + ". MooseFS 4 exits when it cannot fork for its hourly save: add memory, or run"
                     + " `sysctl vm.overcommit_memory=1`. Also check the free space in DATA_PATH";
         }
+        // The dot of a pattern does not match every control character, so these are replaced first.
         return FILE_NAME
-                .matcher(exited || failed ? error.orElse(lastLine) : lastLine)
+                .matcher(Printable.of(exited || failed ? error.orElse(lastLine) : lastLine))
                 .replaceFirst("(not shown)");
     }
 }

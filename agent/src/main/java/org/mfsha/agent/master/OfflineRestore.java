@@ -3,7 +3,6 @@ package org.mfsha.agent.master;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
@@ -108,7 +106,7 @@ public final class OfflineRestore {
 
     private Path run(Path directory, Duration timeout, BooleanSupplier shouldContinue, EmergencySaves.Watch watch)
             throws IOException, InterruptedException {
-        chownToMaster(directory);
+        ownership.applyWithEntries(directory);
         ConfigStore.writeForMaster(
                 configuration,
                 template.withWarningsLogged()
@@ -138,15 +136,6 @@ public final class OfflineRestore {
         return directory.resolve(RESULT_FILE);
     }
 
-    private void chownToMaster(Path directory) throws IOException {
-        ownership.apply(directory);
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                ownership.apply(file);
-            }
-        }
-    }
-
     private static void await(
             Process restore, Duration timeout, BooleanSupplier shouldContinue, EmergencySaves.Watch watch)
             throws IOException, InterruptedException {
@@ -173,7 +162,7 @@ public final class OfflineRestore {
 
     private String cause() throws IOException {
         var output = new MasterOutput();
-        Files.readAllLines(log, StandardCharsets.ISO_8859_1).forEach(output::accept);
+        MasterOutput.lastLines(log).forEach(output::accept);
         return output.cause(true) + "; see " + log;
     }
 }

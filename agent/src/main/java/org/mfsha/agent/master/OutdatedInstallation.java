@@ -13,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.moosefs.files.Directories;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -161,14 +162,16 @@ public record OutdatedInstallation(Path directory) {
 
     /** Returns the renamed files, sorted by their original names. */
     private List<Renamed> renamed() throws IOException {
-        try (Stream<Path> files = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
-            return files.map(file -> RENAMED.matcher(file.getFileName().toString()))
-                    .filter(Matcher::matches)
-                    .map(name -> new Renamed(
-                            directory.resolve(name.group()), name.group(1), Integer.parseInt(name.group(2))))
-                    .sorted(Comparator.comparing(Renamed::originalName))
-                    .toList();
+        if (!Files.isDirectory(directory)) {
+            return List.of();
         }
+        return Directories.list(directory).stream()
+                .map(file -> RENAMED.matcher(file.getFileName().toString()))
+                .filter(Matcher::matches)
+                .map(name ->
+                        new Renamed(directory.resolve(name.group()), name.group(1), Integer.parseInt(name.group(2))))
+                .sorted(Comparator.comparing(Renamed::originalName))
+                .toList();
     }
 
     private static Path newName(Path file, int number) {

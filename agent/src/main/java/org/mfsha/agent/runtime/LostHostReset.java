@@ -88,7 +88,9 @@ final class LostHostReset {
     }
 
     private void resetConnections(Set<InetAddress> lost) throws IOException {
-        for (var entry : select(lost, lost.isEmpty() ? List.of() : TcpConnections.entries())) {
+        List<TcpConnections.Entry> entries =
+                lost.isEmpty() ? List.of() : TcpConnections.entries(connection -> isAffected(connection, lost));
+        for (var entry : select(lost, entries)) {
             if (TcpConnections.reset(entry.connection()) && !entry.connecting()) {
                 LOG.log(
                         Level.INFO,
@@ -145,14 +147,18 @@ final class LostHostReset {
      */
     List<TcpConnections.Entry> select(Set<InetAddress> lost, List<TcpConnections.Entry> entries) {
         List<TcpConnections.Entry> affected = entries.stream()
-                .filter(entry -> lost.contains(entry.connection().remote().getAddress()))
-                .filter(entry -> entry.connection().remote().getPort() == ChunkserverList.DEFAULT_PORT
-                        || entry.connection().local().getPort() == masterPort)
+                .filter(entry -> isAffected(entry.connection(), lost))
                 .toList();
         List<TcpConnections.Entry> selected = affected.stream()
                 .filter(entry -> entry.connecting() ? previous.contains(entry) : entry.unanswered() >= MIN_UNANSWERED)
                 .toList();
         previous = Set.copyOf(affected);
         return selected;
+    }
+
+    private boolean isAffected(TcpConnections.Connection connection, Set<InetAddress> lost) {
+        return lost.contains(connection.remote().getAddress())
+                && (connection.remote().getPort() == ChunkserverList.DEFAULT_PORT
+                        || connection.local().getPort() == masterPort);
     }
 }

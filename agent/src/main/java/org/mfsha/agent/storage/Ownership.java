@@ -1,6 +1,8 @@
 package org.mfsha.agent.storage;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -11,8 +13,8 @@ import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.files.Directories;
 
 /**
  * The user and group that mfsmaster runs as (WORKING_USER and WORKING_GROUP in mfsmaster.cfg), with helpers that set
@@ -95,10 +97,13 @@ public record Ownership(UserPrincipal user, GroupPrincipal group, UserPrincipal 
         view.setOwner(root());
         if (Files.isDirectory(tree, LinkOption.NOFOLLOW_LINKS)) {
             view.setPermissions(PosixFilePermissions.fromString("rwx------"));
-            try (Stream<Path> entries = Files.list(tree)) {
-                for (Path entry : entries.toList()) {
+            // The entries are not collected, because mfsmaster's user can have created any number of them.
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(tree)) {
+                for (Path entry : entries) {
                     chownToRoot(entry);
                 }
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
             }
         }
     }
@@ -113,5 +118,16 @@ public record Ownership(UserPrincipal user, GroupPrincipal group, UserPrincipal 
                 Files.getFileAttributeView(path, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         view.setOwner(user);
         view.setGroup(group);
+    }
+
+    /**
+     * Applies {@link #apply} to a directory and its entries. The directory comes last, because mfsmaster's user can
+     * replace the entries from then on.
+     */
+    public void applyWithEntries(Path directory) throws IOException {
+        for (Path entry : Directories.list(directory)) {
+            apply(entry);
+        }
+        apply(directory);
     }
 }

@@ -199,12 +199,7 @@ public final class ReplicaDirStore {
 
     /** Changes the owner of a replica directory and its files to mfsmaster's user and group. */
     public void chownToMaster(Path replicaDir) throws IOException {
-        ownership.apply(replicaDir);
-        try (Stream<Path> files = Files.list(replicaDir)) {
-            for (Path file : files.toList()) {
-                ownership.apply(file);
-            }
-        }
+        ownership.applyWithEntries(replicaDir);
     }
 
     /** Returns the numeric id of mfsmaster's user, which Java reveals only as the owner of a file. */

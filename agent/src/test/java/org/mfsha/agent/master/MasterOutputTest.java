@@ -2,8 +2,12 @@ package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 final class MasterOutputTest {
@@ -26,6 +30,21 @@ final class MasterOutputTest {
         assertThat(output.rejectedEntry()).contains(new RejectedEntry(57, "1798|UNLINK", "error: 32 (Data mismatch)"));
         assertThat(output.cause(true))
                 .isEqualTo("mfsmaster cannot replay changelog entry 57 (UNLINK, error: 32 (Data mismatch))");
+    }
+
+    @Test
+    void readsOnlyTheEndOfAHugeOutputFile(@TempDir Path directory) throws IOException {
+        Path log = Files.writeString(directory.resolve("log"), "x\n".repeat(1 << 20) + "last\n");
+
+        List<String> lines = MasterOutput.lastLines(log);
+
+        assertThat(lines.size()).isLessThan(1 << 19);
+        assertThat(lines.getLast()).isEqualTo("last");
+    }
+
+    @Test
+    void controlCharacterInFileNameDoesNotRevealTheRestOfTheName() {
+        assertThat(of("structure error - file 7: a\u0085secret").cause(true)).doesNotContain("secret");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.mfsha.linux.net;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -10,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,11 +25,14 @@ public final class Listeners {
     private static final String TCP_LISTENING = "0A";
     private static final String UDP_BOUND = "07";
 
+    /** Any user can bind an unlimited number of sockets to a free port. */
+    private static final int MAX_SOCKETS = 10_000;
+
     /**
      * A port that is in use, and the process that uses it.
      *
      * @param pid the process ID; 0 if the process cannot be identified
-     * @param program the process name; empty if the process cannot be identified
+     * @param program the process name, which its user can choose; empty if the process cannot be identified
      */
     public record Listener(int port, long pid, String program) {
         @Override
@@ -62,32 +67,29 @@ public final class Listeners {
     }
 
     /**
-     * Returns whether the given process may be listening on a TCP port over IPv4.
+     * Returns the TCP ports on which a process may be listening, in ascending order.
      *
-     * @return also true if the caller is not permitted to read the process's descriptors; false if the process has
-     *     exited
+     * @return the ports of all processes if the caller is not permitted to read the process's descriptors, as in most
+     *     containers; an empty set if the process has exited
      */
-    public static boolean mayListen(long pid, int port) throws IOException {
-        Set<String> sockets =
-                sockets(Path.of("/proc/thread-self/net/tcp"), Set.of(port)).keySet();
+    public static Set<Integer> tcpPortsOf(long pid) throws IOException {
+        Set<String> targets = new HashSet<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
             for (Path descriptor : descriptors) {
                 try {
-                    if (sockets.contains(Files.readSymbolicLink(descriptor).toString())) {
-                        return true;
-                    }
+                    targets.add(Files.readSymbolicLink(descriptor).toString());
                 } catch (NoSuchFileException _) {
                     // The descriptor was closed in the meantime.
                 }
             }
-            return false;
         } catch (AccessDeniedException _) {
-            return true;
+            return TcpConnections.listeningPorts((_, _) -> true);
         } catch (NoSuchFileException _) {
-            return false;
+            return Set.of();
         } catch (DirectoryIteratorException e) {
             throw e.getCause();
         }
+        return TcpConnections.listeningPorts((_, inode) -> targets.contains("socket:[" + inode + "]"));
     }
 
     /**
@@ -95,14 +97,19 @@ public final class Listeners {
      * /proc/PID/fd: "socket:[INODE]".
      */
     private static Map<String, Integer> sockets(Path table, Set<Integer> ports) throws IOException {
+        if (Files.notExists(table)) {
+            return Map.of();
+        }
         Map<String, Integer> sockets = new HashMap<>();
         String listeningState = table.getFileName().toString().startsWith("tcp") ? TCP_LISTENING : UDP_BOUND;
-        for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
-            String[] fields = line.strip().split("\\s+", 11);
-            if (fields.length == 11 && fields[3].equals(listeningState)) {
-                int port = Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16);
-                if (ports.contains(port)) {
-                    sockets.put("socket:[" + fields[9] + "]", port);
+        try (BufferedReader lines = Files.newBufferedReader(table)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                String[] fields = line.strip().split("\\s+", 11);
+                if (fields.length == 11 && fields[3].equals(listeningState)) {
+                    int port = Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16);
+                    if (ports.contains(port) && sockets.size() < MAX_SOCKETS) {
+                        sockets.put("socket:[" + fields[9] + "]", port);
+                    }
                 }
             }
         }

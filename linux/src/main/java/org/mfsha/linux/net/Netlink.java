@@ -108,8 +108,19 @@ final class Netlink implements AutoCloseable {
 
     /** Sends a request that has the {@link #REQUEST_DUMP} flags, and returns all replies including their headers. */
     List<ByteBuffer> dump(ByteBuffer request) throws IOException {
-        send(request);
         List<ByteBuffer> replies = new ArrayList<>();
+        dump(request, replies::add);
+        return replies;
+    }
+
+    /** Handles one reply of a dump. */
+    interface ReplyHandler {
+        void handle(ByteBuffer reply) throws IOException;
+    }
+
+    /** Like {@link #dump(ByteBuffer)}, but retains no reply. Use it if any user can add to the list. */
+    void dump(ByteBuffer request, ReplyHandler handler) throws IOException {
+        send(request);
         while (true) {
             ByteBuffer datagram = receive();
             for (int offset = 0, length;
@@ -118,12 +129,12 @@ final class Netlink implements AutoCloseable {
                 length = datagram.getInt(offset);
                 ByteBuffer reply = datagram.slice(offset, length).order(ByteOrder.nativeOrder());
                 if (reply.getShort(TYPE_OFFSET) == DONE) {
-                    return replies;
+                    return;
                 }
                 if (errno(reply) != 0) {
                     throw LinuxException.of("netlink", errno(reply));
                 }
-                replies.add(reply);
+                handler.handle(reply);
             }
         }
     }

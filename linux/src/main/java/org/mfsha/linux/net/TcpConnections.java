@@ -1,5 +1,6 @@
 package org.mfsha.linux.net;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -13,12 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
-/** Lists the TCP connections and listening sockets of this host's IPv4 addresses. Thread-safe. */
+/**
+ * Lists the TCP connections and listening sockets of this host's IPv4 addresses. Any user can open more sockets than
+ * the heap could describe, so every method filters the kernel's list while it reads it. Thread-safe.
+ */
 public final class TcpConnections {
     private static final String ESTABLISHED = "01";
     private static final String SYN_SENT = "02";
@@ -52,6 +57,9 @@ public final class TcpConnections {
     /** The offset of idiag_rqueue, which idiag_wqueue follows. For a listener, they are its backlog and the limit. */
     private static final int QUEUE_OFFSET = 72;
 
+    /** The offset of idiag_inode. */
+    private static final int INODE_OFFSET = 84;
+
     private static final int REQUEST_BYTES = 16 + 56;
 
     /** The two endpoints of a connection, as seen from this host. */
@@ -75,25 +83,27 @@ public final class TcpConnections {
     public static List<Connection> established(List<Inet4Address> local, Set<Integer> ports) throws IOException {
         List<Connection> found = new ArrayList<>();
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            for (ByteBuffer socket : dump(kernel, AF_INET, TCP_ESTABLISHED)) {
+            dump(kernel, AF_INET, TCP_ESTABLISHED, socket -> {
                 InetSocketAddress near = endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET);
                 if (local.contains((Inet4Address) near.getAddress()) && ports.contains(near.getPort())) {
                     found.add(new Connection(
                             near,
                             endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, IPV4_BYTES, PORT_OFFSET + Short.BYTES)));
                 }
-            }
+            });
         }
         return found;
     }
 
-    /** Returns a struct inet_diag_msg, after its struct nlmsghdr, for each TCP socket in one state. */
-    private static List<ByteBuffer> dump(Netlink kernel, byte family, byte state) throws IOException {
-        return kernel.dump(Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
-                .put(family)
-                .put((byte) IPPROTO_TCP)
-                .putShort((short) 0)
-                .putInt(1 << state));
+    /** Passes on a struct inet_diag_msg, after its struct nlmsghdr, for each TCP socket in one state. */
+    private static void dump(Netlink kernel, byte family, byte state, Netlink.ReplyHandler handler) throws IOException {
+        kernel.dump(
+                Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
+                        .put(family)
+                        .put((byte) IPPROTO_TCP)
+                        .putShort((short) 0)
+                        .putInt(1 << state),
+                handler);
     }
 
     private static InetSocketAddress endpoint(ByteBuffer socket, int addressOffset, int addressBytes, int portOffset)
@@ -111,28 +121,32 @@ public final class TcpConnections {
      * @param process the process's directory in /proc
      */
     public static List<Connection> established(Path process, Predicate<Connection> filter) throws IOException {
-        return entries(process).stream()
+        return entries(process, filter).stream()
                 .filter(entry -> !entry.connecting())
                 .map(Entry::connection)
-                .filter(filter)
                 .toList();
     }
 
-    /** Returns this host's connections that are established, or that it is trying to establish. */
-    public static List<Entry> entries() throws IOException {
-        return entries(Path.of("/proc/thread-self"));
+    /** Returns this host's connections that match a filter, and are established or being established. */
+    public static List<Entry> entries(Predicate<Connection> filter) throws IOException {
+        return entries(Path.of("/proc/thread-self"), filter);
     }
 
-    private static List<Entry> entries(Path process) throws IOException {
+    private static List<Entry> entries(Path process, Predicate<Connection> filter) throws IOException {
         List<Entry> found = new ArrayList<>();
-        for (String line : Files.readAllLines(process.resolve("net/tcp"))) {
-            String[] fields = SPACES.split(line.strip(), 10);
-            if (fields.length == 10 && (fields[3].equals(ESTABLISHED) || fields[3].equals(SYN_SENT))) {
-                found.add(new Entry(
-                        new Connection(parse(fields[1]), parse(fields[2])),
-                        fields[3].equals(SYN_SENT),
-                        fields[5].startsWith("04"),
-                        Math.max(Integer.parseInt(fields[6], 16), Integer.parseInt(fields[8]))));
+        try (BufferedReader table = Files.newBufferedReader(process.resolve("net/tcp"))) {
+            for (String line = table.readLine(); line != null; line = table.readLine()) {
+                String[] fields = SPACES.split(line.strip(), 10);
+                if (fields.length == 10 && (fields[3].equals(ESTABLISHED) || fields[3].equals(SYN_SENT))) {
+                    var connection = new Connection(parse(fields[1]), parse(fields[2]));
+                    if (filter.test(connection)) {
+                        found.add(new Entry(
+                                connection,
+                                fields[3].equals(SYN_SENT),
+                                fields[5].startsWith("04"),
+                                Math.max(Integer.parseInt(fields[6], 16), Integer.parseInt(fields[8]))));
+                    }
+                }
             }
         }
         return found;
@@ -143,9 +157,8 @@ public final class TcpConnections {
      * kernel neither retransmits to them nor probes their window.
      */
     public static List<InetSocketAddress> responsivePeers(InetSocketAddress local) throws IOException {
-        return entries().stream()
-                .filter(entry ->
-                        entry.connection().local().equals(local) && !entry.blocked() && entry.unanswered() == 0)
+        return entries(connection -> connection.local().equals(local)).stream()
+                .filter(entry -> !entry.blocked() && entry.unanswered() == 0)
                 .map(entry -> entry.connection().remote())
                 .toList();
     }
@@ -177,19 +190,26 @@ public final class TcpConnections {
     }
 
     private static Set<Integer> listening(Set<Integer> ports, Predicate<InetAddress> addressFilter) throws IOException {
+        Set<Integer> found = listeningPorts((address, _) -> addressFilter.test(address));
+        found.retainAll(ports);
+        return found;
+    }
+
+    /** Returns the ports of the listening sockets that a filter selects by their address and their inode number. */
+    static Set<Integer> listeningPorts(BiPredicate<InetAddress, Long> filter) throws IOException {
         Set<Integer> found = new TreeSet<>();
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
             for (byte family : new byte[] {AF_INET, AF_INET6}) {
                 int addressBytes = family == AF_INET ? IPV4_BYTES : IPV6_BYTES;
-                for (ByteBuffer socket : dump(kernel, family, TCP_LISTEN)) {
+                dump(kernel, family, TCP_LISTEN, socket -> {
+                    long inode = Integer.toUnsignedLong(socket.getInt(INODE_OFFSET));
                     InetSocketAddress listener = endpoint(socket, ADDRESS_OFFSET, addressBytes, PORT_OFFSET);
-                    if (addressFilter.test(listener.getAddress())) {
+                    if (filter.test(listener.getAddress(), inode)) {
                         found.add(listener.getPort());
                     }
-                }
+                });
             }
         }
-        found.retainAll(ports);
         return found;
     }
 

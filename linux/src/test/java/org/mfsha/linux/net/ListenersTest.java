@@ -25,4 +25,15 @@ class ListenersTest {
         }
         assertThat(Listeners.on(Set.of(port))).isEmpty();
     }
+
+    @Test
+    void listsOnlyTheTcpPortsOfTheGivenProcess() throws Exception {
+        Process other = new ProcessBuilder("cat").start();
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(Listeners.tcpPortsOf(SELF)).contains(socket.getLocalPort());
+            assertThat(Listeners.tcpPortsOf(other.pid())).isEmpty();
+        } finally {
+            other.destroyForcibly();
+        }
+    }
 }

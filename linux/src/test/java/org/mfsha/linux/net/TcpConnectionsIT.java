@@ -74,14 +74,15 @@ class TcpConnectionsIT extends ConnectionFixture {
     @Test
     void countsRetransmissionsAndResetsAConnectionButNeverItsListener() throws Exception {
         var connection = new TcpConnections.Connection(new InetSocketAddress(virtualIp, PORT), peer());
-        assertThat(onServer(TcpConnections::entries))
+        assertThat(onServer(() -> TcpConnections.entries(_ -> true)))
                 .containsExactly(new TcpConnections.Entry(connection, false, false, 0));
         onServer(() -> {
             Nft.apply("table ip fault { chain in { type filter hook input priority 0; policy drop; }; }\n");
             return true;
         });
         accepted.getOutputStream().write(1);
-        await().until(() -> onServer(TcpConnections::entries).getFirst().unanswered() >= 2);
+        await().until(() ->
+                onServer(() -> TcpConnections.entries(_ -> true)).getFirst().unanswered() >= 2);
 
         assertThat(onServer(() -> TcpConnections.reset(connection))).isTrue();
         assertThatThrownBy(() -> accepted.getInputStream().read()).hasMessageContaining("abort");

@@ -1,7 +1,6 @@
 package org.mfsha.moosefs.files;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,8 +41,8 @@ public record ReplicaDirSource(MetadataFile checkpoint, List<Path> changelogs, L
         List<MetadataFile> checkpoints = new ArrayList<>();
         List<Path> changelogs = new ArrayList<>();
         List<String> ignored = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, Files::isRegularFile)) {
-            for (Path file : files) {
+        for (Path file : Directories.list(directory)) {
+            if (Files.isRegularFile(file)) {
                 String name = file.getFileName().toString();
                 if (CHANGELOG.matcher(name).matches()) {
                     changelogs.add(file);

@@ -46,8 +46,9 @@ public record EmergencySavesCheck(List<Path> files) implements Check {
                         ProblemId.EMERGENCY_METADATA,
                         "mfsmaster could not save its metadata to its data directory and instead wrote "
                                 + ByteSize.format(file.toFile().length()) + " to " + file,
-                        "the disk was full, or mfsmaster's user did not own the "
-                                + "directory; mfsha does not need this file",
+                        "the disk was full, mfsmaster's user did not own the directory, or another user has created"
+                                + " the file; mfsha does not need it"
+                                + (files.size() < EmergencySaves.MAX_FILES ? "" : "; there may be more such files"),
                         "free up space in DATA_PATH, wait until there is a hot standby, then run: rm " + file))
                 .toList();
     }

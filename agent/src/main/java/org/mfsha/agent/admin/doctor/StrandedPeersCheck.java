@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -30,8 +31,11 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
 
     /** Reads this host's TCP connections. A peer that is disconnected at this moment is not found. */
     public static StrandedPeersCheck of(Config config) throws IOException {
+        Set<Integer> ports = config.master().ports().all();
         return of(
-                TcpConnections.established(Path.of("/proc/thread-self"), _ -> true),
+                TcpConnections.established(
+                        Path.of("/proc/thread-self"),
+                        connection -> ports.contains(connection.local().getPort())),
                 config.master().ports(),
                 config.virtualIpAddresses(),
                 config.metadataReaders());

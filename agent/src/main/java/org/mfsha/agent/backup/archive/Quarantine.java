@@ -15,6 +15,7 @@ import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.files.Directories;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataException;
 
@@ -214,9 +215,11 @@ final class Quarantine {
         return Files.size(file) > Files.getFileStore(file).getTotalSpace();
     }
 
+    /** Omits the excess if mfsmaster's user has created more files than a replica can have. */
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> tree = Files.walk(directory)) {
             return tree.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
+                    .limit(Directories.MAX_ENTRIES)
                     .toList();
         }
     }

@@ -149,7 +149,7 @@ final class HostVirtualIp implements VirtualIp {
     public boolean isListening(long pid) throws IOException {
         return !TcpConnections.listening(Set.of(ports.privateClients()), config.address())
                         .isEmpty()
-                && Listeners.mayListen(pid, ports.privateClients());
+                && Listeners.tcpPortsOf(pid).contains(ports.privateClients());
     }
 
     @Override

@@ -69,7 +69,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Returns whether a program on any host accepts connections at {@link #clientEndpoint}. May take a second. */
     boolean acceptsClients();
 
-    /** Returns whether the given process listens on the private port; see {@link Listeners#mayListen}. */
+    /** Returns whether the given process listens on the private port; see {@link Listeners#tcpPortsOf}. */
     boolean isListening(long pid) throws IOException;
 
     /**

@@ -31,4 +31,18 @@ final class EmergencySavesCheckTest {
                         inTmp -> assertThat(inTmp)
                                 .contains("wrote 3.0 MiB to " + emergencyFile, "disk was full", "rm " + emergencyFile));
     }
+
+    @Test
+    void reportsOnlyAFewOfTheFilesThatAUserHasCreated() throws IOException {
+        Path cfg = Files.createFile(root.resolve("mfsmaster.cfg"));
+        Files.createFile(Files.createDirectory(root.resolve("etc")).resolve("passwd"));
+        Path tmp = Files.createDirectory(root.resolve("tmp"));
+        for (int i = 0; i < 100; i++) {
+            Files.createFile(tmp.resolve("metadata.mfs.emergency." + i));
+        }
+
+        assertThat(EmergencySavesCheck.of(root, cfg).findings())
+                .hasSize(5)
+                .allMatch(finding -> finding.detail().contains("there may be more"));
+    }
 }
