@@ -44,7 +44,8 @@ final class RestoreCommand implements Callable<Integer> {
             names = "--into",
             required = true,
             paramLabel = "DIR",
-            description = "output directory, which must be empty or not exist")
+            description = "output directory, which must be empty or not exist; only root may be able to modify it and"
+                    + " its parents")
     private Path into;
 
     @Spec

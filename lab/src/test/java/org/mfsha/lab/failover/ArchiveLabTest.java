@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
@@ -90,7 +92,7 @@ class ArchiveLabTest extends SharedClusterTests {
 
     @Test
     @Order(2)
-    void restoresDeletedTreeWithContentsFromTimeBeforeDeletion() throws Exception {
+    void restoresDeletedTreeWithContentsFromTimeBeforeDeletion(@TempDir Path directory) throws Exception {
         for (int i = 0; i < FILE_COUNT; i++) {
             Path file = tree.resolve("directory-" + i % 4).resolve("file-" + i);
             Commands.run("mkdir", "-p", file.getParent().toString());
@@ -100,11 +102,11 @@ class ArchiveLabTest extends SharedClusterTests {
         awaitNextSecond();
         Commands.run("rm", "-rf", tree.toString());
         assertThat(tree).doesNotExist();
-        String firstCandidate = cluster.candidates().getFirst();
-        // The lab's var directories belong to mfsmaster's user, so the command would refuse to write there.
-        Path restored = cluster.lab().host(firstCandidate).directory().resolve("restored");
+        // The lab can be in another user's checkout, where the command would refuse to write.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
+        Path restored = directory.resolve("restored");
 
-        // Restore on the standby while the cluster keeps running, into a directory of the first candidate.
+        // Restore on the standby while the cluster keeps running.
         Commands.Result result = cluster.mfsha(standby, "restore", "--at", before, "--into", restored.toString());
 
         assertThat(result.output()).contains("At " + before).contains("mfsha rollback");

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +20,7 @@ import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.master.OfflineRestore;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.agent.storage.ProtectedPaths;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -40,7 +40,6 @@ import org.mfsha.moosefs.takeover.ReplayFilter;
  */
 public final class Restorer {
     private static final Duration TIMEOUT = Duration.ofDays(2);
-    private static final int STICKY = 01000;
 
     private final MasterFiles master;
     private final Consumer<String> output;
@@ -73,14 +72,14 @@ public final class Restorer {
     /**
      * Restores the selected version.
      *
-     * @param destination the output directory, which must be empty or absent; on success it contains only
-     *     {@code metadata.mfs}
+     * @param destination the output directory, which must be empty or absent, and which no other user may be able to
+     *     modify; on success it contains only {@code metadata.mfs}
      * @throws IOException if the version cannot be restored from the timeline, or if mfsmaster fails. In the latter
      *     case, mfsmaster's input files are left in place.
      */
     public MetadataFile restore(Timeline timeline, RestoreTarget restoreTarget, Path destination)
             throws IOException, InterruptedException {
-        requireUnwritableForMaster(destination.toAbsolutePath());
+        ProtectedPaths.createDirectories(destination);
         return restoreInto(timeline, restoreTarget, destination);
     }
 
@@ -116,32 +115,6 @@ public final class Restorer {
                 }
             } finally {
                 progress.stop();
-            }
-        }
-    }
-
-    /** Otherwise mfsmaster's user could plant symbolic links, through which root would then write. */
-    private void requireUnwritableForMaster(Path destination) throws IOException {
-        MasterUser account = MasterUser.of(configuration());
-        if (account.user().equals(System.getProperty("user.name"))) {
-            return;
-        }
-        Path existing = destination;
-        while (Files.notExists(existing)) {
-            existing = requireNonNull(existing.getParent());
-        }
-        for (Path path : List.of(existing, existing.toRealPath())) {
-            for (Path directory = path; directory != null; directory = directory.getParent()) {
-                PosixFileAttributes attributes = Files.readAttributes(directory, PosixFileAttributes.class);
-                int mode = (int) Files.getAttribute(directory, "unix:mode");
-                int writeBits = attributes.group().getName().equals(account.group()) ? 022 : 002;
-                boolean protectsEntries =
-                        (mode & STICKY) != 0 && !(existing.equals(destination) && directory.equals(path));
-                if (attributes.owner().getName().equals(account.user())
-                        || ((mode & writeBits) != 0 && !protectsEntries)) {
-                    throw new IOException("the user " + account.user() + " can modify " + directory
-                            + " and could interfere with the restore; specify a new directory outside it");
-                }
             }
         }
     }

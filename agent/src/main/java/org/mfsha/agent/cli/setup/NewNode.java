@@ -14,6 +14,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
+import org.mfsha.agent.storage.ProtectedPaths;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
@@ -58,6 +59,7 @@ public record NewNode(Config config, String fingerprint) {
         boolean done = false;
         try {
             Config config = new ConfigReader().read(file, text);
+            requireProtected(config.local().dataPath());
             writeAtomically(file, text);
             done = true;
             return new NewNode(config, key.fingerprint());
@@ -109,6 +111,15 @@ public record NewNode(Config config, String fingerprint) {
             return Files.exists(cfg) ? MasterConfigFile.read(cfg).value(MasterConfigFile.DATA_PATH) : Optional.empty();
         } catch (IOException _) {
             return Optional.empty(); // Configuration validation reports the unreadable file.
+        }
+    }
+
+    /** An existing node only gets a warning from the doctor, because a refusal would keep it from serving. */
+    private static void requireProtected(Path dataPath) throws IOException, SetupException {
+        Optional<String> weakness = ProtectedPaths.weakness(dataPath);
+        if (weakness.isPresent()) {
+            throw new SetupException(weakness.get() + ", and could make the agent overwrite any file through "
+                    + dataPath + ": choose a DATA_PATH that only root can modify");
         }
     }
 

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.Progress;
@@ -98,16 +100,17 @@ class RealMasterRestoreIT {
         }
     }
 
-    @Test
-    void refusesDestinationInDirectoryOfMfsmastersUser() throws IOException {
-        Path home = Files.createDirectory(directory.resolve("home"));
-        Ownership.of("daemon", "daemon").apply(home);
+    @ParameterizedTest
+    @CsvSource({"daemon, restored", "bin, restored", "bin, ''"})
+    void refusesDestinationThatAnotherUserCanModify(String user, String subdirectory) throws IOException {
+        Path home = Files.createTempDirectory(directory, "home");
+        Ownership.of(user, "daemon").apply(home);
         Path cfg = Files.writeString(directory.resolve("daemon.cfg"), "WORKING_USER = daemon\n");
         var restorer = new Restorer(new MasterFiles(data, ReferenceMaster.PROGRAM, cfg), output::add, new Progress());
         Timeline timeline = Catalogue.ofNode(data).timelineEndingAt(Optional.empty());
 
-        assertThatThrownBy(() -> restorer.restore(timeline, _ -> saved.getLast().version(), home.resolve("restored")))
-                .hasMessageContaining("the user daemon can modify " + home);
+        assertThatThrownBy(() -> restorer.restore(timeline, _ -> saved.getLast().version(), home.resolve(subdirectory)))
+                .hasMessageContaining("the user " + user + " can modify " + home);
         assertThat(home).isEmptyDirectory();
     }
 
