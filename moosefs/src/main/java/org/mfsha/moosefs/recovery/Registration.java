@@ -43,6 +43,12 @@ public final class Registration {
     private static final long ESTIMATE_LIFETIME = Duration.ofSeconds(6).toNanos();
 
     /**
+     * An estimate is at most this multiple of the time for which the rate was measured. The first copies arrive much
+     * more slowly than the others, and some of the missing ones may not exist.
+     */
+    private static final int MAX_EXTRAPOLATION = 4;
+
+    /**
      * The chunkservers to wait for.
      *
      * @param count how many the previous master had, without those on the lost host; 0 if unknown, which means all that
@@ -65,7 +71,7 @@ public final class Registration {
      *     is in maintenance or its host was lost
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
-     * @param remaining the time remaining, estimated from the rate so far; empty if there is no current rate
+     * @param remaining the time remaining, estimated from the rate so far; empty if that would be unreliable
      * @param writable whether new chunks can be placed with all their copies
      * @param spaceKnown whether the master's value for the available space is correct
      * @param finished whether the wait for chunkservers and their copies has ended, so that a chunk without a copy
@@ -233,11 +239,14 @@ public final class Registration {
         if (finished) {
             return Optional.of(Duration.ZERO);
         }
-        if (stalledFor(now) >= ESTIMATE_LIFETIME) {
+        // The copies of an absent chunkserver are expected too, but will not be registered.
+        if (absent || stalledFor(now) >= ESTIMATE_LIFETIME) {
             return Optional.empty();
         }
         return firstCopies.flatMap(first -> chunks.filter(
                         latest -> latest.registering() && latest.registeredCopies() > first.copies())
+                .filter(latest -> latest.expectedCopies() - latest.registeredCopies()
+                        <= MAX_EXTRAPOLATION * (latest.registeredCopies() - first.copies()))
                 .map(latest -> {
                     double nanosPerCopy = (double) (now - first.at()) / (latest.registeredCopies() - first.copies());
                     return Duration.ofNanos(

@@ -238,4 +238,20 @@ final class RegistrationTest {
                 .returns(true, Progress::settled)
                 .returns(true, Progress::spaceKnown);
     }
+
+    @Test
+    void doesNotEstimateTheTimeForCopiesOfAnAbsentChunkserver() {
+        registration = expecting(2, "10.0.0.0");
+        sample(400, "-++", 100, true);
+
+        assertThat(sample(2_000, "-++", 660, true).remaining()).isEmpty();
+    }
+
+    @Test
+    void doesNotExtrapolateFromTheFirstFewCopies() {
+        sample(400, "+++", 100, true);
+
+        assertThat(sample(1_400, "+++", 105, true).remaining()).isEmpty();
+        assertThat(sample(2_400, "+++", 400, true).remaining()).hasValue(Duration.ofSeconds(4));
+    }
 }
