@@ -90,8 +90,25 @@ public final class StatusText {
                 : "";
         return status.leader()
                 .map(leader -> "Leader:     " + style.ok(leader) + ", epoch " + status.epoch() + lease)
+                .or(() -> firstLeaderLine(status))
                 .orElseGet(() -> "Leader:     " + style.error("NONE") + " since epoch " + status.epoch() + ": "
                         + status.noLeaderReason().orElse("the reason is not known yet"));
+    }
+
+    /** Before the first election, a missing leader is no outage: an unmanaged mfsmaster may be serving. */
+    private Optional<String> firstLeaderLine(Status status) {
+        String prefix = "Leader:     " + style.warning("not elected yet");
+        Optional<String> unmanaged = status.nodes().stream()
+                .filter(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION))
+                .findFirst()
+                .map(node -> prefix + "; the unmanaged mfsmaster on " + node.name()
+                        + " serves the clients until you run `mfsha adopt` there");
+        // The epoch is also 0 on a node that has lost its disk.
+        boolean isNew = status.epoch() == 0
+                && status.nodes().stream()
+                        .flatMap(node -> node.position().stream())
+                        .allMatch(position -> position.epoch() == 0);
+        return unmanaged.isEmpty() && isNew ? status.noLeaderReason().map(reason -> prefix + ": " + reason) : unmanaged;
     }
 
     private String synchronousLine(SynchronousStatus sync) {

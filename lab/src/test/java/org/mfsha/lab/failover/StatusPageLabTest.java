@@ -59,6 +59,10 @@ class StatusPageLabTest extends SharedClusterTests {
                 () -> browser.text(selector).contains(text));
     }
 
+    private Object colorOf(String selector) throws Exception {
+        return browser.run("return getComputedStyle(document.querySelector('" + selector + "')).color");
+    }
+
     private void assertNoReloadAndNoConsoleErrors() throws Exception {
         assertThat(browser.run("return window.opened")).isEqualTo("once");
         assertThat(browser.consoleMessages()).isEmpty();
@@ -79,6 +83,7 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("#problems", "no-hot-standby");
         awaitText("#risk", "No hot standby");
         assertThat(browser.run("return document.title").toString()).contains("No hot standby");
+        assertThat(colorOf("#risk")).isEqualTo(colorOf("#problems b.critical")).isNotEqualTo(colorOf("h1"));
         awaitText("#takeovers", standby + ": " + leader + " became unreachable");
         assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros())
                 .containsKey("detection");

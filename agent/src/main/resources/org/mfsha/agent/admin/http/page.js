@@ -122,9 +122,20 @@ function nodeDetail(node, status) {
   return node.lagEntries ? formatCount(node.lagEntries, "entry", "entries") + " behind" : "up to date";
 }
 
+/** Returns the node on whose host an mfsmaster that mfsha has not adopted yet serves the clients, if there is one. */
+const unmanagedNode = status => status.nodes.find(node => node.notReadyId === "awaiting-adoption");
+
+/** Returns whether a leader is missing although the cluster has had one. */
+const hasLostLeader = status => status.leader === undefined && !unmanagedNode(status)
+  && (status.epoch > 0 || status.nodes.some(node => node.position?.epoch));
+
 function clusterSummary(status) {
+  if (status.leader === undefined && unmanagedNode(status)) {
+    return "The unmanaged mfsmaster on " + unmanagedNode(status).name + " serves the clients until it is adopted.";
+  }
   if (status.leader === undefined) {
-    return toSentence(status.noLeaderReason || "The reason is not known yet") + " Clients are blocked.";
+    return toSentence(status.noLeaderReason || "The reason is not known yet")
+      + (hasLostLeader(status) ? " Clients are blocked." : "");
   }
   const last = status.lastTakeover;
   const since = last && last.leader === status.leader && last.listeningAt
@@ -174,11 +185,13 @@ function render(baseUrl) {
   const { status } = latest;
   const hasLeader = status.leader !== undefined;
   const risk = hasLeader ? redundancyWarning(status) : "";
-  const headline = hasLeader ? status.leader + " is the leader" : "No leader";
+  const outage = hasLostLeader(status);
+  const headline = hasLeader ? status.leader + " is the leader" : outage ? "No leader" : "No leader yet";
   document.body.classList.remove("stale");
   const critical = status.problems.some(problem => problem.severity === "critical");
-  renderHealth(!hasLeader || critical ? "alarm" : risk ? "warning" : "", (risk && risk + " · ") + headline);
+  renderHealth(outage || critical ? "alarm" : risk || !hasLeader ? "warning" : "", (risk && risk + " · ") + headline);
   setText($("#headline"), headline + ".");
+  $("#headline").classList.toggle("outage", outage);
   $("#risk").hidden = !risk;
   setText($("#risk"), risk + ".");
   setText($("#subline"), clusterSummary(status));

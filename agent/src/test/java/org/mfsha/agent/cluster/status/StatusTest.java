@@ -212,6 +212,29 @@ final class StatusTest {
     }
 
     @Test
+    void missingLeaderBeforeTheAdoptionIsNotShownAsOutage() {
+        Map<String, Object> fields = RecordJson.toMap(STANDBY);
+        fields.put("notReadyId", "awaiting-adoption");
+        List<NodeStatus> nodes = List.of(RecordJson.read(NodeStatus.class, fields));
+
+        assertThat(StatusText.render(StatusExamples.of("m1", Optional.empty(), "", 0, nodes, List.of())))
+                .startsWith("Leader:     not elected yet; the unmanaged mfsmaster on m2 serves the clients");
+        assertThat(StatusText.render(StatusExamples.of("m1", Optional.empty(), "loading", 0, List.of(), List.of())))
+                .startsWith("Leader:     not elected yet: loading\n");
+    }
+
+    @Test
+    void nodeWithLostDiskShowsMissingLeaderOfEstablishedClusterAsOutage() {
+        assertThat(StatusText.render(StatusExamples.of("m1", Optional.empty(), "", 0, List.of(STANDBY), List.of())))
+                .startsWith("Leader:     NONE");
+    }
+
+    @Test
+    void problemCannotControlTheTerminal() {
+        assertThat(ProblemId.HOOK_FAILED.problem("a\u001b[2J").message()).isEqualTo("a?[2J");
+    }
+
+    @Test
     void showsProgressOfAnActiveRecovery() {
         Status status = StatusExamples.recovering(status(Optional.of("m1")), StatusExamples.registering(9_000));
 
