@@ -9,8 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 
@@ -72,6 +74,25 @@ public final class HealthTable {
                 .filter(degradation ->
                         degradation.node().equals(node) && degradation.cause().scope() == Scope.DEGRADATION)
                 .toList();
+    }
+
+    /**
+     * Returns the degradations of a standby that would make it a worse leader than the current one. A warning of
+     * mfsmaster does not if the leader has one too: a difference between their files or accounts is a degradation of
+     * its own.
+     */
+    public List<Degradation> disadvantagesOf(String standby, String leader) {
+        boolean leaderWarns =
+                degradationsOf(leader).stream().anyMatch(found -> found.cause() == ProblemId.CONFIG_WARNING);
+        return degradationsOf(standby).stream()
+                .filter(found -> found.cause() != ProblemId.CONFIG_WARNING || !leaderWarns)
+                .toList();
+    }
+
+    /** Returns the {@link HealthReport#finalPosition} in a node's latest report, even if it is now unreachable. */
+    public synchronized Optional<Position> finalPositionOf(String node) {
+        return Optional.ofNullable(reports.get(node))
+                .flatMap(received -> received.report().finalPosition());
     }
 
     /** Returns the node whose latest report lists this hardware address, even if that node is now unreachable. */

@@ -42,6 +42,7 @@ import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ColdStartMarker;
+import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -597,11 +598,16 @@ public final class ReplicaController
 
     private void fsyncAfterClose() {
         try {
+            // With external election, a second master may have served at the same time.
+            Optional<Position> end = config.cluster().isExternal()
+                    ? Optional.empty()
+                    : shared.state.ifServing().flatMap(ActiveMaster::finalPosition);
             List<ChangelogFile> logs = shared.state.availableLog().changelogs();
             if (!logs.isEmpty()) {
                 DurableFile.fsyncFile(logs.getLast().file());
             }
             shared.coldStart.onStopped();
+            end.ifPresent(new FinalPositionFile(config.local().dataPath())::write);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not fsync the changelog after the stop: {0}", e.getMessage());
         }

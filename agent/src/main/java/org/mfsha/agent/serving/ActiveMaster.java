@@ -366,6 +366,34 @@ public final class ActiveMaster implements AutoCloseable {
         }
     }
 
+    /**
+     * Copies the last entries of an mfsmaster that {@link #close} has stopped, and returns the end of its log.
+     * mfsmaster writes each entry to its changelog before it replies (changelog.c, changelog_mr; 3.0.117 and 4.59.2),
+     * but it continues if that write fails.
+     *
+     * @return empty unless mfsmaster has exited, and there is no sign that its changelog may be incomplete
+     */
+    public Optional<Position> finalPosition() {
+        // The guard has exited, but another thread reads its last report.
+        boolean hasExited = master().exited()
+                .thenApply(_ -> true)
+                .completeOnTimeout(false, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        if (!hasExited
+                || tailer.isFileIncomplete()
+                || reserve.problem().isPresent()
+                || leaderLog.problem().isPresent()) {
+            return Optional.empty();
+        }
+        try {
+            Salvage.appendTail(directory(), logSegments.last());
+            return Optional.of(position());
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not copy the last entries of the stopped mfsmaster: {0}", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
     /** Returns the current problems that need an operator's attention. */
     public List<Problem> problems() {
         return Stream.of(

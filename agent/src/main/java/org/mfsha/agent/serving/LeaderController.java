@@ -146,7 +146,7 @@ public final class LeaderController {
         // Discard the previous expiry, because a pause may have extended it by hours.
         lease.set(Optional.of(new Lease(epoch, request.leaseUntilNanos())));
         thread.runWithin(TAKEOVER_TIMEOUT, request.phases()::progressAtNanos, "serve in epoch " + epoch, () -> {
-            Optional<String> failure = takeOver(request);
+            Optional<String> failure = takeOver(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
             // The core waits for one of these two events, so one must always be posted.
             events.post(
                     failure.isPresent()

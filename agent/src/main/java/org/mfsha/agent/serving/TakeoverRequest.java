@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
@@ -91,6 +92,19 @@ public record TakeoverRequest(
 
     private static boolean isRollback(Lineage lineage) {
         return RollbackVersion.matches(lineage.firstVersionOf(lineage.epoch()));
+    }
+
+    /**
+     * Returns this request with {@link #hasAllAcked} set if the previous leader has shut down, and this node has its
+     * whole log.
+     *
+     * @param finalPositionOf returns the position at which a node last shut down as the leader, if that is known
+     */
+    TakeoverRequest withEvidenceOfShutdown(Function<String, Optional<Position>> finalPositionOf) {
+        var inherited = new Position(lineage.beforeLatestLog().epoch(), lineage.firstVersionOf(epoch()));
+        boolean isComplete = reason() == EpochRecord.Reason.LEASE_LOST
+                && previousLeader().flatMap(finalPositionOf).equals(Optional.of(inherited));
+        return isComplete ? new TakeoverRequest(lineage, leaseUntilNanos, true, startedAtMillis, phases) : this;
     }
 
     /** Returns the epoch to serve in. */

@@ -5,6 +5,7 @@
  * DATA_PATH/election-settings   the election settings that this node last used
  * DATA_PATH/session             the session number of the current agent process
  * DATA_PATH/last-boot           shows whether the host went down while the agent was running
+ * DATA_PATH/final-position      the end of the log when the agent last shut down as the leader
  * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:
  *     metadata.mfs.back         a checkpoint
  *     metadata.mfs.synced       a hard link to the latest checkpoint that has been fsynced

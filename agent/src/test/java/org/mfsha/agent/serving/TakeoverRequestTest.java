@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,5 +134,29 @@ final class TakeoverRequestTest {
                 .toRecord(Optional.empty(), Instant.EPOCH, true, 0, coldStart);
 
         assertThat(StatusText.render(record)).contains(label, summary);
+    }
+
+    /** Node a started epoch 5, and node b takes over with the entries before version 9000. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "whole log,                   a, 5, 9000, LEASE_LOST, true",
+        "an entry is missing,         a, 5, 9001, LEASE_LOST, false",
+        "served beyond that position, a, 5, 8999, LEASE_LOST, false",
+        "shutdown of earlier epoch,   a, 4, 9000, LEASE_LOST, false",
+        "shutdown of later epoch,     a, 6, 9000, LEASE_LOST, false",
+        "shutdown of another node,    b, 5, 9000, LEASE_LOST, false",
+        "forced takeover,             a, 5, 9000, FORCED,     false"
+    })
+    void shutdownProvesThatNothingIsLostOnlyIfItEndedTheInheritedLog(
+            String name, String node, long epoch, long version, Reason reason, boolean expected) {
+        var lineage = new Lineage(List.of(
+                new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
+                new EpochRecord(7, new NodeId("b"), 9000, reason)));
+        Map<String, Position> shutdowns = Map.of(node, new Position(epoch, version));
+
+        TakeoverRequest request = new TakeoverRequest(lineage, 0, false, 0, new PhaseTimer())
+                .withEvidenceOfShutdown(leader -> Optional.ofNullable(shutdowns.get(leader)));
+
+        assertThat(request.hasAllAcked()).as(name).isEqualTo(expected);
     }
 }

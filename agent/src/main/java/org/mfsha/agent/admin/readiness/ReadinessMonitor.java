@@ -26,11 +26,15 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.storage.FinalPositionFile;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -44,8 +48,10 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final Cluster cluster;
     private final SettingsSync settings;
     private final Path versionFile;
+    private final Optional<Position> finalPosition;
     private final Supplier<Duration> voteWriteTime;
     private final LeaderProbe leaderProbe;
+    private final CheckFailure pathFailure = new CheckFailure("the paths of the clients");
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
     private volatile List<Problem> sharedProblems = List.of();
@@ -64,6 +70,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         this.leaderProbe = new LeaderProbe(
                 cluster, () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
         this.versionFile = config().local().dataPath().resolve("moosefs-config-version");
+        this.finalPosition = new FinalPositionFile(config().local().dataPath()).read();
         this.persistedVersion = SettingsSync.readVersion(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
     }
@@ -75,7 +82,8 @@ public final class ReadinessMonitor implements AutoCloseable {
 
     /** Returns the problems with the settings, and those that the checks have found beside degradations. */
     public Stream<Problem> problems() {
-        return Stream.concat(settings.problems().stream(), leaderProbe.problem().stream());
+        return Stream.of(settings.problems().stream(), leaderProbe.problem().stream(), pathFailure.problem().stream())
+                .flatMap(problems -> problems);
     }
 
     private Config config() {
@@ -102,7 +110,15 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts the tests of the clients' paths. Not called on a witness. */
     public void watch(ClientPathMonitor monitor) {
         paths = Optional.of(monitor);
-        repeat("path-probe", monitor::check);
+        repeat("path-probe", () -> {
+            try {
+                monitor.check();
+                pathFailure.clear();
+            } catch (IOException e) {
+                pathFailure.failed(Failures.message(e), BootClock.nanos());
+                throw e;
+            }
+        });
     }
 
     /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others, the most urgent first. */
@@ -208,7 +224,8 @@ public final class ReadinessMonitor implements AutoCloseable {
                 state.accountsDigest(),
                 hardwareAddresses,
                 found,
-                termination);
+                termination,
+                finalPosition);
         cluster.health().accept(self(), report);
         return report;
     }

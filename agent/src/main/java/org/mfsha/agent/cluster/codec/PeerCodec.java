@@ -28,6 +28,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
@@ -252,7 +253,15 @@ public final class PeerCodec {
             out.writeUTF(degradation.cause().name());
             out.writeUTF(truncate(degradation.message()));
         }
-        out.writeUTF(truncate(report.termination()));
+        // This text is shortened further if long names would make the report exceed a datagram.
+        int following = Short.BYTES + (report.finalPosition().isPresent() ? 1 + 2 * Long.BYTES : 0);
+        int room = Math.min(MAX_REASON_BYTES, DatagramTransport.MAX_PAYLOAD_BYTES - out.size() - following);
+        out.writeUTF(report.termination().substring(0, prefixLength(report.termination(), room)));
+        if (report.finalPosition().isPresent()) {
+            out.writeBoolean(true);
+            out.writeLong(report.finalPosition().get().epoch());
+            out.writeLong(report.finalPosition().get().version());
+        }
     }
 
     private static HealthReport readHealth(DataInputStream in) throws IOException {
@@ -278,8 +287,19 @@ public final class PeerCodec {
                 }
             }
         }
+        String termination = in.readUTF();
+        // The message of release 0.2.0 ends before this field.
+        Optional<Position> end =
+                in.read() > 0 ? Optional.of(new Position(in.readLong(), in.readLong())) : Optional.empty();
         return new HealthReport(
-                knownConfigVersion, configVersion, configDigest, accountsDigest, addresses, degradations, in.readUTF());
+                knownConfigVersion,
+                configVersion,
+                configDigest,
+                accountsDigest,
+                addresses,
+                degradations,
+                termination,
+                end);
     }
 
     private static void writeRecovery(DataOutputStream out, RecoveryStatus status) throws IOException {

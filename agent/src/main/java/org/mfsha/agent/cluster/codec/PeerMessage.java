@@ -3,8 +3,10 @@ package org.mfsha.agent.cluster.codec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.moosefs.recovery.Deletion;
 
@@ -36,6 +38,8 @@ public sealed interface PeerMessage {
      *     resolved
      * @param hardwareAddresses the MAC addresses of the interfaces that may answer ARP requests for the virtual IP
      * @param termination the reason why the sender's mfsmaster terminated recently; empty if it did not
+     * @param finalPosition the end of the sender's log when its agent last shut down as the leader; empty if it never
+     *     did, and for release 0.2.0
      */
     record HealthReport(
             long knownConfigVersion,
@@ -44,7 +48,8 @@ public sealed interface PeerMessage {
             long accountsDigest,
             List<String> hardwareAddresses,
             List<Degradation> degradations,
-            String termination)
+            String termination,
+            Optional<Position> finalPosition)
             implements PeerMessage {
         /** Limits the number of MAC addresses, so that the report fits into a datagram. */
         public static final int MAX_ADDRESSES = 16;
@@ -56,6 +61,26 @@ public sealed interface PeerMessage {
         public HealthReport {
             hardwareAddresses = hardwareAddresses.stream().limit(MAX_ADDRESSES).toList();
             degradations = degradations.stream().limit(MAX_DEGRADATIONS).toList();
+        }
+
+        /** Creates the report of a node that has never shut down as the leader. */
+        public HealthReport(
+                long knownConfigVersion,
+                long configVersion,
+                long configDigest,
+                long accountsDigest,
+                List<String> hardwareAddresses,
+                List<Degradation> degradations,
+                String termination) {
+            this(
+                    knownConfigVersion,
+                    configVersion,
+                    configDigest,
+                    accountsDigest,
+                    hardwareAddresses,
+                    degradations,
+                    termination,
+                    Optional.empty());
         }
     }
 

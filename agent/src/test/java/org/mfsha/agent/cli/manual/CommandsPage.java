@@ -77,6 +77,7 @@ public final class CommandsPage {
                 .item(
                         "DATA_PATH/voter-state, in-sync, election-settings, session, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
+                .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
                 .item(
                         "DATA_PATH/dissolved, last-leader",

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -68,6 +69,29 @@ final class PeerCodecTest {
 
         assertThat(PeerCodec.decode(newer.getBytes(StandardCharsets.ISO_8859_1)))
                 .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end"));
+    }
+
+    @Test
+    void healthReportAppendsFinalPositionToMessageOfEarlierReleases() throws IOException {
+        var report = new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end", Optional.of(new Position(5, 9000)));
+
+        byte[] bytes = PeerCodec.encode(report);
+
+        assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
+        assertThat(bytes).startsWith(PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end")));
+    }
+
+    @Test
+    void longestHealthReportFitsInDatagram() {
+        List<String> addresses = Collections.nCopies(HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe");
+        String text = "x".repeat(1_000);
+        for (ProblemId id : ProblemId.values()) {
+            List<Degradation> found = Collections.nCopies(
+                    HealthReport.MAX_DEGRADATIONS, new Degradation(LONGEST_NODE_ID.name(), id, text));
+            var report = new HealthReport(4, 3, 2, 1, addresses, found, text, Optional.of(MAX_POSITION));
+
+            assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
+        }
     }
 
     @Test

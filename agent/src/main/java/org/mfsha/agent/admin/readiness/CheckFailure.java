@@ -1,0 +1,46 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+
+/**
+ * Reports a periodic check that keeps failing to run. Without it, the absence of findings would look like a pass. All
+ * times are in nanoseconds on one monotonic clock. Thread-safe.
+ */
+final class CheckFailure {
+    /** A shorter failure is normal around a takeover, and while a package is being installed. */
+    private static final long TOLERATED_NANOS = Duration.ofSeconds(15).toNanos();
+
+    private final String subject;
+    private Optional<String> error = Optional.empty();
+    private long firstNanos;
+    private long latestNanos;
+
+    /** @param subject completes the phrase "could not check" */
+    CheckFailure(String subject) {
+        this.subject = subject;
+    }
+
+    /** Records an attempt that had no result. */
+    synchronized void failed(String reason, long nowNanos) {
+        if (error.isEmpty()) {
+            firstNanos = nowNanos;
+        }
+        latestNanos = nowNanos;
+        error = Optional.of(reason);
+    }
+
+    /** Records that the check has had a result, or no longer applies. */
+    synchronized void clear() {
+        error = Optional.empty();
+    }
+
+    /** Returns a problem if all attempts have failed for some time. */
+    synchronized Optional<Problem> problem() {
+        return latestNanos - firstNanos < TOLERATED_NANOS
+                ? Optional.empty()
+                : error.map(reason -> ProblemId.CHECK_FAILED.problem("could not check " + subject + ": " + reason));
+    }
+}

@@ -1,0 +1,27 @@
+package org.mfsha.agent.admin.readiness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.ProblemId;
+
+final class CheckFailureTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final CheckFailure failure = new CheckFailure("the exports");
+
+    @Test
+    void reportsCheckThatKeepsFailingUntilItHasAResult() {
+        failure.failed("first", 100 * SECOND);
+        failure.failed("second", 110 * SECOND);
+        assertThat(failure.problem()).isEmpty();
+
+        failure.failed("third", 120 * SECOND);
+        assertThat(failure.problem()).hasValue(ProblemId.CHECK_FAILED.problem("could not check the exports: third"));
+
+        failure.clear();
+        assertThat(failure.problem()).isEmpty();
+        failure.failed("again", 130 * SECOND);
+        assertThat(failure.problem()).isEmpty();
+    }
+}
