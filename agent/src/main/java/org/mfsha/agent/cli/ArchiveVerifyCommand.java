@@ -29,6 +29,9 @@ final class ArchiveVerifyCommand implements Callable<Integer> {
 
     private int verify(Catalogue catalogue) throws IOException {
         List<Segment> files = catalogue.archived();
+        if (files.isEmpty() && catalogue.problems().isEmpty()) {
+            throw new IOException("nothing was checked, because the archive has no files");
+        }
         var progress = new Progress();
         try (ProgressBar progressBar = ProgressBar.start(spec.commandLine(), progress::format)) {
             progress.start(

@@ -28,6 +28,9 @@ final class RestoreOptions {
 
         @Option(names = "--version", required = true, paramLabel = "V", description = "restore this metadata version")
         private Optional<Long> version = Optional.empty();
+
+        @Option(names = "--latest", required = true, description = "restore the latest version that is available here")
+        private boolean latest;
     }
 
     @ArgGroup(multiplicity = "1")
@@ -49,6 +52,9 @@ final class RestoreOptions {
 
     /** Returns the selected version, which reports to the output how a time was resolved. */
     Restorer.RestoreTarget target(Consumer<String> output) throws IOException {
+        if (restorePoint.latest) {
+            return timeline -> latest(timeline, output);
+        }
         if (restorePoint.version.isPresent()) {
             long version = restorePoint.version.get();
             if (version < 1) {
@@ -79,5 +85,19 @@ final class RestoreOptions {
             }
             return version;
         };
+    }
+
+    private static long latest(Timeline timeline, Consumer<String> output) throws IOException {
+        if (timeline.checkpoints().isEmpty()) {
+            throw timeline.notRestorable("the latest version");
+        }
+        Timeline.RestorableRange newest = timeline.restorableRanges().getLast();
+        output.accept("The latest version that can be restored here is " + newest.last() + ", from "
+                + Timestamps.format(newest.to()) + ". The other candidates may have later entries.");
+        if (timeline.end() > newest.last()) {
+            output.accept("WARNING: entries up to version " + timeline.end()
+                    + " exist, but cannot be restored, because earlier ones are missing or corrupt.");
+        }
+        return newest.last();
     }
 }

@@ -7,6 +7,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -159,5 +160,31 @@ class ArchiveCommandsTest {
         Files.writeString(config, "DATA_PATH = " + directory.resolve("missing") + "\n");
         assertThat(run("archive", "list")).isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains("does not exist; check DATA_PATH");
+    }
+
+    @Test
+    void latestSelectsTheEndOfTheEpochIncludingUnarchivedEntries() throws Exception {
+        Files.writeString(config, "MASTER_PROGRAM = /bin/false\n", StandardOpenOption.APPEND);
+
+        run("restore", "--latest", "--into", directory.resolve("a").toString());
+        run(
+                "restore",
+                "--latest",
+                "--epoch",
+                "1",
+                "--into",
+                directory.resolve("b").toString());
+
+        assertThat(out.toString()).containsSubsequence("can be restored here is 160,", "can be restored here is 130,");
+        assertThat(run("restore", "--latest", "--version", "5", "--into", "/nowhere"))
+                .isEqualTo(ExitStatus.USAGE);
+    }
+
+    @Test
+    void verifyFailsIfThereIsNothingToCheck() throws Exception {
+        Files.writeString(config, "DATA_PATH = " + Files.createDirectory(directory.resolve("empty")) + "\n");
+
+        assertThat(run("archive", "verify")).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("nothing was checked");
     }
 }

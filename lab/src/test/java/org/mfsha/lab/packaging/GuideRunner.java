@@ -30,7 +30,7 @@ final class GuideRunner {
             systemctl --failed --no-legend
             curl -sS localhost:9431/status | tr -d ' \\n' | grep -q '"problems":\\[]' || mfsha status
             mfsha doctor --json | grep -q '"worst" *: "none"' || mfsha doctor
-            [ ! -d /var/lib/mfsha/replicas ] || mfsha archive verify | grep -v ' 0 corrupt$'
+            [ ! -d /var/lib/mfsha/replicas ] || mfsha archive verify 2>&1 | grep -Ev ' 0 corrupt$|has no files$'
             true
             """;
 
