@@ -1,14 +1,17 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
@@ -42,6 +45,9 @@ public final class ConfigValidator {
             Pattern.compile("(?<=unknown option|definition|command)( '.*'| \\(.*\\))| named '(?![\\w.-]*' ).*'"
                     + "|(?<=^bad definition in config file) '.*");
 
+    private static final Pattern LINE = Pattern.compile("(?: defined)? ?(?:in |of |\\()line:? ([0-9]+)\\)?");
+    private static final Pattern SOURCE = Pattern.compile("^mfs(exports|topology)(/maproot)?: | in file /\\S+");
+
     private final Path program;
     private final ConfigStore store;
     private final Path directory;
@@ -53,9 +59,24 @@ public final class ConfigValidator {
         this.directory = directory;
     }
 
+    /** Returns the {@link #warnings} for the operator's files. Needs root, but no agent and no DATA_PATH. */
+    public static List<String> warningsOfHost(MasterConfig master) throws IOException, InterruptedException {
+        Path temporary = Files.createTempDirectory("mfsha-validation");
+        try {
+            // mfsmaster's user must reach the directory inside, which has permissions of its own.
+            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rwx--x--x"));
+            var store = new ConfigStore(master.cfg(), temporary.resolve("unused"));
+            return new ConfigValidator(master.program(), store, temporary.resolve("validation"))
+                    .warnings(store.readOperatorFiles());
+        } finally {
+            FileTrees.delete(temporary);
+        }
+    }
+
     /**
-     * Returns the warnings that mfsmaster prints for a configuration, with secrets removed. The list is empty if the
-     * configuration is valid.
+     * Returns the warnings that mfsmaster prints for a configuration, with secrets removed. Each starts with the
+     * {@linkplain SettingsFile#defaultName name of its file} and, if mfsmaster states it, the number of the line. The
+     * list is empty if the configuration is valid.
      *
      * @throws IOException if mfsmaster could not run the validation
      */
@@ -106,7 +127,7 @@ public final class ConfigValidator {
         } finally {
             process.destroyForcibly();
         }
-        return warningsIn(Files.readAllLines(log, StandardCharsets.ISO_8859_1), complete);
+        return warningsIn(MasterOutput.lastLines(log), complete);
     }
 
     /**
@@ -138,7 +159,7 @@ public final class ConfigValidator {
         List<String> messages = output.stream().map(MasterOutput::message).toList();
         List<String> warnings = messages.stream()
                 .filter(message -> WARNING.matcher(message).find() && !message.contains("is deprecated"))
-                .map(message -> QUOTED_TEXT.matcher(message).replaceAll(""))
+                .map(message -> locate(QUOTED_TEXT.matcher(message).replaceAll("")))
                 .distinct()
                 .toList();
         if (warnings.isEmpty() && !complete) {
@@ -147,5 +168,20 @@ public final class ConfigValidator {
             throw new IOException("mfsmaster exited before it had read the configuration: " + failure.cause(true));
         }
         return warnings;
+    }
+
+    /** Starts a warning with its file and line. mfsmaster names a module, or the temporary copy of the file. */
+    private static String locate(String warning) {
+        SettingsFile file = SettingsFile.MASTER;
+        if (warning.matches("(mfs|no )exports.*")) {
+            file = SettingsFile.EXPORTS;
+        } else if (warning.startsWith("mfstopology")) {
+            file = SettingsFile.TOPOLOGY;
+        } else if (warning.contains("ipmap")) {
+            file = SettingsFile.IP_MAP;
+        }
+        Matcher line = LINE.matcher(warning);
+        String location = file.defaultName() + (line.find() ? ", line " + line.group(1) : "");
+        return location + ": " + SOURCE.matcher(line.replaceFirst("")).replaceAll("");
     }
 }

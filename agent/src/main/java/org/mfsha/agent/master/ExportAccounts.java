@@ -65,7 +65,11 @@ public final class ExportAccounts {
                     throw new IOException("`getent " + database + " " + name + "` timed out");
                 }
             }
-            return pipeline.getFirst().exitValue() == NOT_FOUND
+            int status = pipeline.getFirst().exitValue();
+            if (status != 0 && status != NOT_FOUND) {
+                throw new IOException("`getent " + database + " " + name + "` failed with exit status " + status);
+            }
+            return status == NOT_FOUND
                     ? "unknown"
                     : new String(pipeline.getLast().getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         } finally {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.master;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -13,9 +14,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessState;
+import org.mfsha.linux.net.Listeners;
+import org.mfsha.moosefs.config.MasterPorts;
 
 /**
  * A handle to an unmanaged mfsmaster process, that is, one that mfsha did not start. The process is identified by the
@@ -82,6 +86,25 @@ public final class MasterProcess {
         }
     }
 
+    /**
+     * Compares the ports on which the process really listens with those that mfsha has read from mfsmaster.cfg. After
+     * an adoption, the peers of any other port would hang.
+     *
+     * @return the difference and its remedy, or empty if the process listens on all the expected ports
+     */
+    public Optional<String> portMismatch(MasterPorts expected) throws IOException {
+        Set<Integer> actual = Listeners.tcpPortsOf(pid());
+        if (actual.containsAll(expected.all())) {
+            return Optional.empty();
+        }
+        String remedy = actual.isEmpty()
+                ? "wait until it has loaded its metadata"
+                : "set its real ports in mfsmaster.cfg on every candidate, and restart the agents that are running";
+        return Optional.of("the unmanaged mfsmaster (pid " + pid() + ") listens on "
+                + (actual.isEmpty() ? "no port" : "the ports " + actual) + ", but mfsha would use " + expected + ": "
+                + remedy);
+    }
+
     /** Prepares for {@link #kill} by finding the child processes, which is slow. */
     public void prepareKill() throws IOException {
         List<PinnedProcess> found = new ArrayList<>();
@@ -145,11 +168,14 @@ public final class MasterProcess {
         long device = (Long) Files.getAttribute(file, "unix:dev");
         String id = "%02x:%02x%s"
                 .formatted((device >> 8) & 0xfff, (device & 0xff) | ((device >> 12) & 0xfff00), inode); // makedev(3)
-        for (String line : Files.readAllLines(Path.of("/proc/locks"), StandardCharsets.US_ASCII)) {
-            String[] fields = line.strip().split("\\s+", 8);
-            boolean held = fields.length == 8 && fields[1].equals("POSIX") && fields[5].endsWith(inode);
-            if (held && (fields[5].equals(id) || hasOpen(Long.parseLong(fields[4]), file))) {
-                return Optional.of(Long.parseLong(fields[4]));
+        // Any user can take more locks than the heap could list.
+        try (BufferedReader locks = Files.newBufferedReader(Path.of("/proc/locks"), StandardCharsets.US_ASCII)) {
+            for (String line = locks.readLine(); line != null; line = locks.readLine()) {
+                String[] fields = line.strip().split("\\s+", 8);
+                boolean held = fields.length == 8 && fields[1].equals("POSIX") && fields[5].endsWith(inode);
+                if (held && (fields[5].equals(id) || hasOpen(Long.parseLong(fields[4]), file))) {
+                    return Optional.of(Long.parseLong(fields[4]));
+                }
             }
         }
         return Optional.empty();

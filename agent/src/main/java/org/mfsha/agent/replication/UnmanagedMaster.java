@@ -6,6 +6,8 @@ import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.ImportPermit;
@@ -34,7 +36,7 @@ public final class UnmanagedMaster {
     private volatile boolean adoptionAllowed;
     private volatile String lastAdoptionFailure = "";
     private Optional<MasterProcess> lastFound = Optional.empty();
-    private String lastSearchError = "";
+    private volatile String lastSearchError = "";
     private volatile Optional<AdoptionTarget> adoptionTarget = Optional.empty();
 
     /** A standby and the unmanaged mfsmaster from which its replica was built. */
@@ -117,7 +119,7 @@ public final class UnmanagedMaster {
             return new OutdatedInstallation(installation).hasMetadata();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the MooseFS data directory {0}: {1}", installation, e.getMessage());
-            return false;
+            return true; // Otherwise the cluster could start with an empty file system.
         }
     }
 
@@ -141,7 +143,9 @@ public final class UnmanagedMaster {
 
     private Optional<MasterProcess> search() {
         try {
-            return MasterProcess.find(config.dataPath());
+            Optional<MasterProcess> found = MasterProcess.find(config.dataPath());
+            lastSearchError = "";
+            return found;
         } catch (IOException e) {
             if (!lastSearchError.equals(e.getMessage())) {
                 lastSearchError = Failures.message(e);
@@ -221,6 +225,26 @@ public final class UnmanagedMaster {
     /** Returns why the most recently approved adoption failed, or an empty string if no failure was recorded. */
     public String lastAdoptionFailure() {
         return lastAdoptionFailure;
+    }
+
+    /**
+     * Returns a problem if the unmanaged mfsmaster listens on other ports than mfsha would use, or if that cannot be
+     * determined.
+     */
+    public Optional<Problem> problem() {
+        try {
+            Optional<MasterProcess> running = master();
+            if (running.isPresent()) {
+                return running.get().portMismatch(config.ports()).map(ProblemId.MASTER_CONFIG_ERROR::problem);
+            }
+            if (adoptable && !lastSearchError.isEmpty()) {
+                throw new IOException(lastSearchError);
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    ProblemId.CHECK_FAILED.problem("could not check the unmanaged mfsmaster: " + Failures.message(e)));
+        }
     }
 
     /** Returns why this node may not adopt the unmanaged mfsmaster yet, or empty if nothing prevents it. */

@@ -341,7 +341,8 @@ final class Candidate implements LocalNode {
                 .toList();
         return Stream.of(
                         virtualIpMonitor.problem().stream().toList(),
-                        configSync.problem().stream().toList(),
+                        configSync.problems(),
+                        unmanagedMaster.problem().stream().toList(),
                         replica.problems(),
                         deletions.problem().stream()
                                 .map(ProblemId.DELETIONS_UNVERIFIED::problem)

@@ -113,6 +113,10 @@ public final class Adoption {
      */
     private Result drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
+        Optional<String> mismatch = master.portMismatch(virtualIp.ports());
+        if (mismatch.isPresent()) {
+            throw new IOException(mismatch.get());
+        }
         master.prepareKill();
         Optional<String> unit = masterUnit();
         long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();

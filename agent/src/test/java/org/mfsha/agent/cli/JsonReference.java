@@ -40,7 +40,8 @@ final class JsonReference {
                         + "a list of TakeoverRecord, `history --lost` a"
                         + " LostChangeList, `verify` a VerificationRun, and `member "
                         + "list` a list of Member. `doctor` prints `worst`"
-                        + " (a severity or `none`), `findings` (a list of Finding) and "
+                        + " (a severity or `none`), `findings` (a list of Finding), "
+                        + "`skipped` (the checks that had nothing to examine, with the reasons) and "
                         + "`passed` (the subjects of the other checks)."
                         + " An optional member is left out if it is empty. Times are in ISO 8601.");
         for (int index = 0; index < records.size(); index++) { // Describing a member can add a record.

@@ -90,4 +90,17 @@ final class SetupCommandsTest {
         assertThat(run("doctor", "--json", "-c", first.toString())).isEqualTo(ExitStatus.CRITICAL);
         assertThat(out.toString()).contains("\"worst\" : \"critical\"");
     }
+
+    @Test
+    void joinRefusesDataPathThatOtherUsersCanModify() throws Exception {
+        run("invite", "-c", first.toString(), "--into", joinToken.toString());
+        Path data = Files.createDirectory(directory.resolve("second"));
+        Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
+
+        assertThat(join(directory.resolve("second.cfg"))).isEqualTo(ExitStatus.FAILED);
+
+        assertThat(err.toString()).contains("every user can modify " + data);
+        assertThat(directory.resolve("second.cfg")).doesNotExist();
+        assertThat(directory.resolve("second.key")).doesNotExist();
+    }
 }

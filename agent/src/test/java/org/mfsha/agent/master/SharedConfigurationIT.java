@@ -172,13 +172,18 @@ final class SharedConfigurationIT {
                 "AUTH_CODE hunter2\n");
 
         assertThat(warnings).hasSize(6).noneMatch(warning -> warning.contains("hunter2"));
-        assertThat(warnings).anyMatch(warning -> warning.contains("no-such-user"));
+        assertThat(warnings)
+                .contains(
+                        "mfsexports.cfg, line 1: can't find user named 'no-such-user'",
+                        "mfsexports.cfg, line 2: unknown option (ignored)",
+                        "mfsexports.cfg, line 4: incorrect ip/network definition",
+                        "mfsmaster.cfg: bad definition in config file");
     }
 
     @Tag("moosefs")
     @Test
     void validationWarnsWhenNoExportsAreDefined() throws Exception {
-        assertThat(warnings("# none\n", "")).containsExactly("no exports defined !!!");
+        assertThat(warnings("# none\n", "")).containsExactly("mfsexports.cfg: no exports defined !!!");
     }
 
     @Test

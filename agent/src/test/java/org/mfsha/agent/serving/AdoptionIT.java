@@ -135,6 +135,21 @@ final class AdoptionIT {
     }
 
     @Test
+    void unmanagedMasterKeepsServingIfItListensOnOtherPortsThanConfigured() throws Exception {
+        VirtualIp real = virtualIp;
+        InvocationHandler withOtherPorts = (_, method, arguments) ->
+                method.getName().equals("ports") ? new MasterPorts(9419, 9420, 9521) : method.invoke(real, arguments);
+        virtualIp = (VirtualIp) Proxy.newProxyInstance(
+                VirtualIp.class.getClassLoader(), new Class<?>[] {VirtualIp.class}, withOtherPorts);
+
+        host.run(() -> {
+            assertThatThrownBy(() -> adopt(lease()))
+                    .hasMessageContainingAll("the ports [9419, 9420, 9421]", "MATOCL_LISTEN_PORT = 9521");
+            assertServes(9421);
+        });
+    }
+
+    @Test
     void readsLastEntriesFromChangelogIfUnmanagedMasterHasExited() throws Exception {
         host.run(() -> {
             source.drain(BootClock.nanos() + TIMEOUT.toNanos());

@@ -11,9 +11,11 @@ public record MasterPorts(int metaloggers, int chunkservers, int clients) {
     private static final String METALOGGERS = "MATOML_LISTEN_PORT";
     private static final String CHUNKSERVERS = "MATOCS_LISTEN_PORT";
     private static final String CLIENTS = "MATOCL_LISTEN_PORT";
+    private static final String OLD_CLIENTS = "MATOCU_LISTEN_PORT";
+    private static final String OLD_CLIENTS_HOST = "MATOCU_LISTEN_HOST";
 
     /**
-     * Returns the ports that a configuration specifies.
+     * Returns the ports on which an mfsmaster with this configuration listens after its start.
      *
      * @throws IllegalArgumentException if a value is not a port number (mfsmaster itself also accepts service names),
      *     or if two ports are equal
@@ -22,13 +24,36 @@ public record MasterPorts(int metaloggers, int chunkservers, int clients) {
         var ports = new MasterPorts(
                 port(file, METALOGGERS, DEFAULT.metaloggers),
                 port(file, CHUNKSERVERS, DEFAULT.chunkservers),
-                port(file, CLIENTS, DEFAULT.clients));
+                port(file, startsWithOldKeys(file) ? OLD_CLIENTS : CLIENTS, DEFAULT.clients));
         if (ports.clients == ports.chunkservers
                 || ports.clients == ports.metaloggers
                 || ports.chunkservers == ports.metaloggers) {
             throw new IllegalArgumentException("the same port is configured twice: " + ports);
         }
         return ports;
+    }
+
+    /**
+     * Returns whether mfsmaster would move its client port at its first reload. A reload honours
+     * {@code MATOCU_LISTEN_PORT} by itself, but the start does so only together with {@code MATOCU_LISTEN_HOST}
+     * (matoclserv.c, matoclserv_reload and matoclserv_init; 3.0.117 and 4.59.2).
+     */
+    public static boolean changesAtReload(MasterConfigFile file) {
+        return !hasCurrentKeys(file)
+                && !startsWithOldKeys(file)
+                && file.value(OLD_CLIENTS)
+                        .filter(port -> !port.equals(Integer.toString(DEFAULT.clients)))
+                        .isPresent();
+    }
+
+    private static boolean startsWithOldKeys(MasterConfigFile file) {
+        return !hasCurrentKeys(file) && file.value(OLD_CLIENTS_HOST).isPresent();
+    }
+
+    /** Either of the current keys disables both old ones. */
+    private static boolean hasCurrentKeys(MasterConfigFile file) {
+        return file.value(CLIENTS).isPresent()
+                || file.value(MasterConfigFile.CLIENTS_HOST).isPresent();
     }
 
     private static int port(MasterConfigFile file, String key, int defaultPort) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MasterPortsTest {
@@ -31,5 +32,21 @@ class MasterPortsTest {
         assertThatThrownBy(() -> MasterPorts.of(file))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("MATOCL_LISTEN_PORT = " + value);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MATOCU_LISTEN_HOST = *;MATOCU_LISTEN_PORT = 9521,                           9521, false",
+        "MATOCU_LISTEN_HOST = *,                                                     9421, false",
+        "MATOCU_LISTEN_PORT = 9521,                                                  9421, true",
+        "MATOCU_LISTEN_PORT = 9421,                                                  9421, false",
+        "MATOCU_LISTEN_HOST = *;MATOCU_LISTEN_PORT = 9521;MATOCL_LISTEN_HOST = *,    9421, false",
+        "MATOCU_LISTEN_HOST = *;MATOCU_LISTEN_PORT = 9521;MATOCL_LISTEN_PORT = 9621, 9621, false"
+    })
+    void readsOldKeysOfClientPortAsMfsmasterDoes(String lines, int port, boolean changesAtReload) {
+        MasterConfigFile file = MasterConfigFile.parse(lines.replace(';', '\n'));
+
+        assertThat(MasterPorts.of(file).clients()).isEqualTo(port);
+        assertThat(MasterPorts.changesAtReload(file)).isEqualTo(changesAtReload);
     }
 }

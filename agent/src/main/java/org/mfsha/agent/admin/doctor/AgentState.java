@@ -7,8 +7,9 @@ package org.mfsha.agent.admin.doctor;
  * @param isLeader whether this node is the leader
  * @param beforeFirstLeader whether no epoch is known yet, so that existing metadata can still be brought into the
  *     cluster
+ * @param knowsOfMaster whether the agent reports a leader, or an unmanaged mfsmaster that is ready to be adopted
  */
-public record AgentState(boolean isRunning, boolean isLeader, boolean beforeFirstLeader) {
+public record AgentState(boolean isRunning, boolean isLeader, boolean beforeFirstLeader, boolean knowsOfMaster) {
     /** The state of a node on which no agent has run yet. */
-    public static final AgentState NEVER_STARTED = new AgentState(false, false, true);
+    public static final AgentState NEVER_STARTED = new AgentState(false, false, true, false);
 }

@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -50,7 +51,13 @@ public final class ClusterChecks {
         return new AgentState(
                 status.isPresent(),
                 status.flatMap(Status::leader).equals(status.map(Status::node)) && status.isPresent(),
-                status.map(current -> current.epoch() == 0).orElse(!hasRunBefore));
+                status.map(current -> current.epoch() == 0).orElse(!hasRunBefore),
+                status.filter(ClusterChecks::hasMaster).isPresent());
+    }
+
+    private static boolean hasMaster(Status status) {
+        return status.leader().isPresent()
+                || status.nodes().stream().anyMatch(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION));
     }
 
     /**
@@ -70,8 +77,12 @@ public final class ClusterChecks {
     private void compareCandidates(ClusterConfig cluster, List<Check> checks) {
         Map<String, NodeFiles> filesByNode = new LinkedHashMap<>();
         for (Node candidate : cluster.nodes()) {
-            if (!candidate.kind().hasReplica() || !isReachable(candidate)) {
-                continue; // The agent's status already reports unreachable nodes.
+            if (!candidate.kind().hasReplica()) {
+                continue;
+            }
+            if (!isReachable(candidate)) { // The agent's status reports that as a problem.
+                checks.add(new NotChecked("the MooseFS settings of " + candidate.name(), "it is not reachable"));
+                continue;
             }
             try {
                 var request = new Api.ReadSettings(candidate.name());
@@ -91,10 +102,13 @@ public final class ClusterChecks {
             }
         });
         Map<String, MooseVersion> installed = new HashMap<>();
-        filesByNode.forEach((name, files) ->
-                MooseVersion.parse(files.version()).ifPresent(version -> installed.put(name, version)));
+        filesByNode.forEach((name, files) -> MooseVersion.parse(files.version())
+                .ifPresentOrElse(
+                        version -> installed.put(name, version), () -> checks.add(VersionsCheck.unknownOn(name))));
         Status current = status.orElseThrow();
-        checks.add(VersionsCheck.of(current.leader(), current.nodes(), installed));
+        if (!installed.isEmpty()) {
+            checks.add(VersionsCheck.of(current.leader(), current.nodes(), installed));
+        }
     }
 
     private boolean isReachable(Node node) {

@@ -2,7 +2,9 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -17,15 +19,17 @@ import org.mfsha.agent.cluster.status.Severity;
  * The combined result of all doctor checks: the findings, most severe first, and the checks that passed. Immutable.
  *
  * @param findings the findings, without duplicates
- * @param passed the subjects of the checks that had no findings
+ * @param passed the subjects for which no check had a finding
+ * @param notChecked the subjects that could not be examined in the current state, each with the reason
  */
-public record DoctorReport(List<Finding> findings, List<String> passed) {
+public record DoctorReport(List<Finding> findings, List<String> passed, List<String> notChecked) {
     private static final String MARGIN = " ".repeat(10);
     private static final int WIDTH = 100;
 
     public DoctorReport {
         findings = List.copyOf(findings);
         passed = List.copyOf(passed);
+        notChecked = List.copyOf(notChecked);
     }
 
     /**
@@ -37,20 +41,26 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
                 .filter(check -> !(check instanceof AgentCheck))
                 .flatMap(check -> check.findings().stream())
                 .map(Finding::id)
+                .filter(id -> id != ProblemId.CHECK_FAILED) // The agent's failed checks are different ones.
                 .collect(Collectors.toSet());
         List<Finding> findings = new ArrayList<>();
-        List<String> passed = new ArrayList<>();
+        Set<String> passed = new LinkedHashSet<>();
+        Set<String> failed = new HashSet<>();
+        List<String> notChecked = new ArrayList<>();
         for (Check check : checks) {
             List<Finding> found = check.findings();
-            if (found.isEmpty() && !passed.contains(check.subject())) {
-                passed.add(check.subject());
+            if (check instanceof NotChecked(String subject, String reason)) {
+                notChecked.add(subject + " (" + reason + ")");
+            } else {
+                (found.isEmpty() ? passed : failed).add(check.subject());
             }
             found.stream()
                     .filter(finding -> !(check instanceof AgentCheck && foundByDoctor.contains(finding.id())))
                     .forEach(findings::add);
         }
         findings.sort(Comparator.comparing(finding -> finding.id().impact()));
-        return new DoctorReport(findings, passed);
+        passed.removeAll(failed); // Several checks can have the same subject.
+        return new DoctorReport(findings, List.copyOf(passed), notChecked);
     }
 
     /** Returns the highest severity among the findings, or empty if there are no findings. */
@@ -75,6 +85,10 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
                         .append('\n'); // not wrapped, so it can be copied
             }
             text.append('\n');
+        }
+        if (!notChecked.isEmpty()) {
+            text.append("Skipped:  ");
+            appendWrapped(text, String.join(", ", notChecked));
         }
         if (!passed.isEmpty()) {
             text.append("Passed:   ");
@@ -106,6 +120,7 @@ public record DoctorReport(List<Finding> findings, List<String> passed) {
         map.put("worst", worst().map(RecordJson::label).orElse("none"));
         map.put("findings", findings.stream().map(RecordJson::toMap).toList());
         map.put("passed", passed);
+        map.put("skipped", notChecked);
         return map;
     }
 }

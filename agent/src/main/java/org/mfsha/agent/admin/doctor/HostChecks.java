@@ -39,8 +39,8 @@ import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Collects the facts about this host for the doctor checks. Modifies nothing, except that {@link KernelCheck} briefly
- * creates a temporary file.
+ * Collects the facts about this host for the doctor checks. Modifies nothing, except that {@link KernelCheck} and
+ * {@link MasterWarningsCheck} briefly create temporary files.
  */
 public final class HostChecks {
     private static final Path ROOT = Path.of("/");
@@ -51,6 +51,7 @@ public final class HostChecks {
     private final AgentState agentState;
     private final NameResolver resolver;
     private final List<Check> checks = new ArrayList<>();
+    private boolean hasUnmanagedMaster;
 
     /** Collects the facts for one check, which may fail with an I/O error. */
     private interface CheckSupplier {
@@ -82,6 +83,7 @@ public final class HostChecks {
             collectCandidateChecks();
         }
         tryCheck("voter state", () -> VoterStateCheck.of(config.local().dataPath()));
+        tryCheck("the protection from local users", () -> LocalUsersCheck.of(config, PROC));
         if (!agentState.isRunning()) {
             tryCheck("ports", this::ports);
         }
@@ -100,6 +102,10 @@ public final class HostChecks {
                     config.source().file(),
                     config.master().cfg(),
                     config.local().dataPath());
+            if (!Files.isDirectory(Path.of("/run/systemd/system"))
+                    && units.findings().isEmpty()) {
+                return new NotChecked("the start at boot", "this host does not run systemd");
+            }
             return isNew ? units.beforeFirstStart() : units;
         });
         for (String name : List.of("mfschunkserver.cfg", "mfsmetalogger.cfg")) {
@@ -124,6 +130,8 @@ public final class HostChecks {
                     "mfsmaster",
                     () -> VersionsCheck.ofHost(
                             self, MasterProgram.version(config.master().program())));
+            checkMasterWarnings();
+            checkMasterPorts();
         }
         config.virtualIpAddresses()
                 .forEach(virtualIp -> tryCheck("network configuration", () -> BootAddressCheck.of(ROOT, virtualIp)));
@@ -148,6 +156,30 @@ public final class HostChecks {
                     "metadata",
                     () -> ExistingMetadataCheck.of(
                             config.master(), permitted, unmanagedMasterPid().isPresent()));
+        }
+    }
+
+    private void checkMasterWarnings() {
+        try {
+            checks.addAll(MasterWarningsCheck.of(config.master()));
+        } catch (IOException e) {
+            checks.add(new CheckFailed("the MooseFS configuration with mfsmaster", Failures.message(e)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            checks.add(new CheckFailed("the MooseFS configuration with mfsmaster", "the command was interrupted"));
+        }
+    }
+
+    private void checkMasterPorts() {
+        try {
+            Optional<MasterProcess> master = MasterProcess.find(config.master().dataPath());
+            if (master.isPresent()) {
+                hasUnmanagedMaster = true;
+                checks.add(new MasterPortsCheck(
+                        master.get().portMismatch(config.master().ports())));
+            }
+        } catch (IOException e) {
+            checks.add(new CheckFailed("the ports of the unmanaged mfsmaster", Failures.message(e)));
         }
     }
 
@@ -183,8 +215,8 @@ public final class HostChecks {
     }
 
     /**
-     * Queries the mfsmaster at the virtual IP. Returns empty if none responds, because the agent's status reports the
-     * reason.
+     * Queries the mfsmaster at the virtual IP. It need not respond if none is known to run, or if this node is a
+     * witness, which the candidates' firewalls need not admit.
      */
     private List<Check> serving(Inet4Address virtualIp) {
         try (MasterProbe master = MasterProbe.connect(
@@ -197,8 +229,16 @@ public final class HostChecks {
                     : List.of(serving, moving);
         } catch (ProtocolException e) {
             return List.of(new CheckFailed("the status of the serving mfsmaster", Failures.message(e)));
-        } catch (IOException _) {
-            return List.of();
+        } catch (IOException e) {
+            String subject = "the chunkservers and clients";
+            String reason = "no mfsmaster responds at " + virtualIp.getHostAddress() + ":"
+                    + config.master().ports().clients();
+            boolean mustRespond = (hasUnmanagedMaster || agentState.knowsOfMaster())
+                    && config.cluster().self().kind().hasReplica();
+            return List.of(
+                    mustRespond
+                            ? new CheckFailed(subject, reason + " (" + Failures.message(e) + ")")
+                            : new NotChecked(subject, reason));
         }
     }
 
@@ -232,12 +272,9 @@ public final class HostChecks {
         if (running.isEmpty() && !agentState.isRunning()) {
             running = unmanagedMasterPid();
         }
-        // The memory requirement is unknown if no mfsmaster is running.
-        return MemoryCheck.of(
-                running.isPresent()
-                        ? MemoryRequirement.forSecondMaster(running.getAsLong(), PROC)
-                        : new MemoryRequirement(0, MemoryRequirement.available(PROC)),
-                PROC);
+        return running.isPresent()
+                ? MemoryCheck.of(MemoryRequirement.forSecondMaster(running.getAsLong(), PROC), PROC)
+                : new NotChecked("memory", "no mfsmaster on this host shows how much is needed");
     }
 
     /** Returns the PID of the mfsmaster that mfsha runs on this host, if any. */

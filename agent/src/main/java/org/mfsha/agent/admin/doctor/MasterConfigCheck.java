@@ -66,6 +66,13 @@ public record MasterConfigCheck(
                     "the agent continues to use " + ports,
                     "revert the change, or see " + Guide.OPERATIONS.section("Use other ports")));
         }
+        if (MasterPorts.changesAtReload(file.get())) {
+            findings.add(new Finding(
+                    ProblemId.MASTER_CONFIG_PROBLEM,
+                    cfg + " has the old key MATOCU_LISTEN_PORT, which mfsmaster ignores until its first reload",
+                    "mfsha serves the clients on port " + ports.clients(),
+                    "rename the key to MATOCL_LISTEN_PORT if the clients use its port, and otherwise delete it"));
+        }
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {
             findings.add(new Finding(

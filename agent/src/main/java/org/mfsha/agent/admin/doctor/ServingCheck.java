@@ -49,6 +49,13 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
                     "data stored only on these chunkservers cannot be read",
                     "start them, and check that MASTER_HOST in their mfschunkserver.cfg resolves to the virtual IP"));
         }
+        if (missing.isEmpty() && chunkservers.servers().stream().noneMatch(Chunkserver::connected)) {
+            findings.add(new Finding(
+                    ProblemId.CHUNKSERVERS_DISCONNECTED,
+                    "no chunkserver is connected",
+                    "no file can be read or written",
+                    "start the chunkservers, and check that their MASTER_HOST resolves to the virtual IP"));
+        }
         if (endangeredChunks > 0) {
             findings.add(new Finding(
                     ProblemId.CHUNKS_ENDANGERED,

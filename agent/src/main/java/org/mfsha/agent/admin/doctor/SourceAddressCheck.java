@@ -17,11 +17,18 @@ import org.mfsha.agent.config.Config;
  * @param refused the source addresses that are neither a node's address nor listed in METALOGGERS
  */
 record SourceAddressCheck(List<String> refused) implements Check {
-    static SourceAddressCheck of(Config config) {
-        return new SourceAddressCheck(config.cluster().candidates().stream()
+    private static final String SUBJECT = "source addresses";
+
+    static Check of(Config config) {
+        List<InetAddress> sources = config.cluster().candidates().stream()
                 .filter(node -> !node.equals(config.cluster().self()))
                 .flatMap(node -> node.addresses().ipv4().stream())
                 .flatMap(destination -> sourceFor(destination).stream())
+                .toList();
+        if (sources.isEmpty()) {
+            return new NotChecked(SUBJECT, "there is no route to another candidate");
+        }
+        return new SourceAddressCheck(sources.stream()
                 // A host that has a virtual IP is the leader, and does not replicate.
                 .filter(source -> !config.virtualIpAddresses().contains(source) && !source.isLoopbackAddress())
                 .filter(source -> config.metadataReaders().stream().noneMatch(subnet -> subnet.contains(source)))
@@ -42,7 +49,7 @@ record SourceAddressCheck(List<String> refused) implements Check {
 
     @Override
     public String subject() {
-        return "source addresses";
+        return SUBJECT;
     }
 
     @Override

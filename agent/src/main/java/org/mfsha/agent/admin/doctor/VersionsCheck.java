@@ -53,14 +53,15 @@ public record VersionsCheck(
     }
 
     /** Creates the check for the version installed on a single host. */
-    static VersionsCheck ofHost(String node, String versionOutput) {
-        return new VersionsCheck(
-                Optional.empty(),
-                Map.of(),
-                MooseVersion.parse(versionOutput)
-                        .map(version -> Map.of(node, version))
-                        .orElse(Map.of()),
-                Map.of());
+    static Check ofHost(String node, String versionOutput) {
+        return MooseVersion.parse(versionOutput)
+                .<Check>map(version -> new VersionsCheck(Optional.empty(), Map.of(), Map.of(node, version), Map.of()))
+                .orElseGet(() -> unknownOn(node));
+    }
+
+    /** Reports that the version on a node could not be determined. */
+    static Check unknownOn(String node) {
+        return new CheckFailed("the MooseFS version of " + node, "`mfsmaster -v` did not print a version");
     }
 
     @Override

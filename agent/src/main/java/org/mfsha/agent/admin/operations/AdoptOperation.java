@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
@@ -78,6 +79,11 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     @Override
     public String run(Api.Adopt request, Caller caller) throws OperationException {
         requireUneditedConfig();
+        Optional<Problem> problem = master.problem();
+        if (problem.isPresent()) {
+            throw new OperationException(
+                    "could not adopt mfsmaster: " + problem.get().message());
+        }
         boolean running = master.isRunning();
         String result = cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force());
         return running ? result + "\n" + backupNotice() : result;

@@ -126,7 +126,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     private void refuseIfDegraded(String successor) throws OperationException {
-        List<Degradation> found = health.degradationsOf(successor);
+        List<Degradation> found = health.disadvantagesOf(successor, self.name());
         if (!found.isEmpty()) {
             throw new OperationException("switchover refused: " + successor + " is degraded: "
                     + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");

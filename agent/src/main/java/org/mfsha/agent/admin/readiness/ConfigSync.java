@@ -67,6 +67,7 @@ public final class ConfigSync {
     private final SettingsSync settings;
     private final Supplier<CompletableFuture<Void>> reloadMaster;
     private final Object applyLock = new Object();
+    private final CheckFailure checkFailure = new CheckFailure("the MooseFS configuration");
 
     private volatile State state;
     private volatile Optional<Problem> problem = Optional.empty();
@@ -104,9 +105,9 @@ public final class ConfigSync {
         return state;
     }
 
-    /** Returns a problem report if the operator's configuration files have edits that were not applied. */
-    public Optional<Problem> problem() {
-        return problem;
+    /** Returns the problems with edits of the operator's files that were not applied, and with checking the files. */
+    public List<Problem> problems() {
+        return Stream.concat(problem.stream(), checkFailure.problem().stream()).toList();
     }
 
     /** Returns whether the operator's files currently differ from the active configuration. */
@@ -354,6 +355,16 @@ public final class ConfigSync {
             nextHostCheck = BootClock.nanos() + HOST_CHECK_INTERVAL.toNanos();
             config = store.current();
         }
+        try {
+            checkHost(config);
+            checkFailure.clear();
+        } catch (IOException e) {
+            checkFailure.failed(Failures.message(e), BootClock.nanos());
+            throw e;
+        }
+    }
+
+    private void checkHost(SharedConfig config) throws IOException, InterruptedException {
         List<SettingsFile> edited = config.differences(store.readOperatorFiles());
         Map<String, String> resolved = ExportAccounts.resolve(config);
         boolean revalidate;

@@ -56,6 +56,7 @@ final class LeaderProbe {
     private final Cluster cluster;
     private final BooleanSupplier wasUnreachable;
     private final Set<InetSocketAddress> everReached = new HashSet<>();
+    private final CheckFailure failure = new CheckFailure("whether the leader is reachable at the virtual IP");
     private Optional<NodeId> leader = Optional.empty();
     private LeaderReachability reachability = new LeaderReachability(false, false);
     private long dueNanos = BootClock.nanos();
@@ -96,12 +97,16 @@ final class LeaderProbe {
         return finding;
     }
 
-    /** Returns a warning if another node reports the leader as unreachable although this node reaches it. */
+    /**
+     * Returns a warning if another node reports the leader as unreachable although this node reaches it, or if this
+     * node cannot send its queries.
+     */
     Optional<Problem> problem() {
         return reached.filter(found -> found.refutes(cluster.health().degradationsOf(found.leader())))
                 .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on "
                         + found.leader()
-                        + ", but a standby does not: open the client and chunkserver ports between the candidates"));
+                        + ", but a standby does not: open the client and chunkserver ports between the candidates"))
+                .or(failure::problem);
     }
 
     /** Queries the leader if that is due. Should be called about twice a second. */
@@ -127,8 +132,12 @@ final class LeaderProbe {
             } else if (BootClock.nanos() - dueNanos >= 0) {
                 probe(config, leader.orElseThrow().name(), status.get().masterPorts());
             }
+            failure.clear();
         } catch (BindException e) {
             LOG.log(Level.DEBUG, "could not bind the port for queries: {0}", e.getMessage());
+            failure.failed(
+                    "could not bind port " + TransparentProxy.QUERY_PORT + " (" + e.getMessage() + ")",
+                    BootClock.nanos());
             forgetResult();
         }
     }

@@ -36,8 +36,8 @@ final class ReadinessRules {
                 .map(first -> new Degradation(
                         node,
                         ProblemId.CONFIG_WARNING,
-                        "its mfsmaster warns \"" + first + "\""
-                                + (warnings.size() > 1 ? " and " + (warnings.size() - 1) + " more" : "")
+                        "its mfsmaster warns about " + first
+                                + (warnings.size() > 1 ? " (and " + (warnings.size() - 1) + " more)" : "")
                                 + ". Create the missing account on that node, or "
                                 + "correct the file and run `mfsha apply`"));
     }

@@ -61,7 +61,7 @@ public final class SetupReport {
                 .append(node.fingerprint())
                 .append(", which must be the same on every node).\n\n");
         DoctorReport report = DoctorReport.of(HostChecks.of(config, AgentState.NEVER_STARTED));
-        return text.append(report.findings().isEmpty() ? "" : report.text() + "\n");
+        return text.append(report.findings().isEmpty() && report.notChecked().isEmpty() ? "" : report.text() + "\n");
     }
 
     private static boolean hasUnmanagedMaster(Config config) {

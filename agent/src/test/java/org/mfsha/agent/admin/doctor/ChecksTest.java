@@ -22,7 +22,8 @@ final class ChecksTest {
      */
     @Test
     void findingExamplesCoverEveryCheck() throws IOException {
-        List<String> withoutOwnMessages = List.of("ConfigurationCheck", "OldestClientCheck", "CheckFailed");
+        List<String> withoutOwnMessages =
+                List.of("ConfigurationCheck", "OldestClientCheck", "CheckFailed", "NotChecked", "MasterPortsCheck");
         Path sources = Path.of(System.getProperty("mfsha.root"), "agent/src/main/java/org/mfsha/agent/admin/doctor");
         try (Stream<Path> files = Files.list(sources)) {
             for (Path file : files.toList()) {

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.linux.net.Listeners.Listener;
 
 final class DoctorReportTest {
     private record StubCheck(String subject, List<Finding> findings) implements Check {}
@@ -89,5 +91,38 @@ final class DoctorReportTest {
         assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(noStandby))), "", true).findings())
                 .singleElement()
                 .returns(Severity.CRITICAL, Finding::severity);
+    }
+
+    @Test
+    void subjectDoesNotPassIfAnyOfItsChecksHasFindings() {
+        DoctorReport report =
+                DoctorReport.of(List.of(new StubCheck("disk", List.of()), new StubCheck("disk", List.of(SLOW))));
+
+        assertThat(report.passed()).isEmpty();
+    }
+
+    @Test
+    void checkWithNothingToExamineIsListedAsSkipped() {
+        DoctorReport report = DoctorReport.of(List.of(new NotChecked("memory", "no mfsmaster")));
+
+        assertThat(report.text()).isEqualTo("Skipped:  memory (no mfsmaster)\n");
+        assertThat(report.toMap()).containsEntry("passed", List.of());
+    }
+
+    @Test
+    void failedCheckOfDoctorDoesNotHideFailedCheckOfAgent() {
+        List<Problem> problems = List.of(ProblemId.CHECK_FAILED.problem("could not check the exports"));
+        var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
+
+        assertThat(DoctorReport.of(List.of(agent, new CheckFailed("clock", ""))).findings())
+                .hasSize(2);
+    }
+
+    @Test
+    void nameOfLocalProcessCannotControlTerminalOrForgeLines() {
+        var listener = new Listener(9430, 5, "\u001b[2J\nPassed:");
+        var ports = new PortsCheck(List.of(listener), 9430, OptionalLong.empty());
+
+        assertThat(DoctorReport.of(List.of(ports)).text()).contains("in use by ?[2J?Passed: 5");
     }
 }

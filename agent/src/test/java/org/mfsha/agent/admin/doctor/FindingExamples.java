@@ -79,6 +79,8 @@ public final class FindingExamples {
                 new ExistingMetadataCheck(MFS, false, true, false, false, now),
                 new ExistingMetadataCheck(MFS, true, false, true, false, now),
                 new ClockCheck("kvm-clock"),
+                new MasterWarningsCheck("/etc/mfs/mfsexports.cfg", List.of("mfsexports.cfg, line 3: unknown option")),
+                new LocalUsersCheck(List.of("the user alice can modify /srv"), true),
                 new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max")), false),
                 new KernelCheck(
                         true,

@@ -62,4 +62,11 @@ final class MasterConfigCheckTest {
     void reportsMissingFile() {
         assertThat(check().findings()).singleElement().asString().contains("could not read " + cfg);
     }
+
+    @Test
+    void reportsOldPortKeyThatOnlyAReloadWouldHonour() throws IOException {
+        Files.writeString(cfg, "MATOCU_LISTEN_PORT = 9521\n");
+
+        assertThat(check().findings()).singleElement().asString().contains("MATOCU_LISTEN_PORT", "port 9421");
+    }
 }

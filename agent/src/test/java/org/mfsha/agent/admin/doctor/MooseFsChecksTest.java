@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.linux.net.TcpConnections.Connection;
@@ -85,6 +86,11 @@ final class MooseFsChecksTest {
         }
 
         @Test
+        void unknownVersionDoesNotPass() {
+            assertThat(onlyFinding(VersionsCheck.ofHost("m1", "")).id()).isEqualTo(ProblemId.CHECK_FAILED);
+        }
+
+        @Test
         void reportsUntestedVersionAsNote() {
             Finding finding = onlyFinding(VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"));
             assertThat(finding.severity()).isEqualTo(Severity.NOTE);
@@ -140,10 +146,17 @@ final class MooseFsChecksTest {
         @Test
         void reportsEndangeredChunks() {
             var master = new MasterInfo(VERSION, 7, false);
-            assertThat(onlyFinding(new ServingCheck(
-                                    master, new ChunkserverList(List.of()), 3, new ClientList(List.of())))
+            ChunkserverList servers = check(master, true).chunkservers();
+            assertThat(onlyFinding(new ServingCheck(master, servers, 3, new ClientList(List.of())))
                             .summary())
                     .startsWith("3 chunks");
+        }
+
+        @Test
+        void masterWithoutAnyChunkserverDoesNotPass() {
+            var check = new ServingCheck(
+                    new MasterInfo(VERSION, 7, false), new ChunkserverList(List.of()), 0, new ClientList(List.of()));
+            assertThat(onlyFinding(check).summary()).isEqualTo("no chunkserver is connected");
         }
 
         @Test

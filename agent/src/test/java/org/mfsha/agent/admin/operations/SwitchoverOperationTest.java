@@ -116,6 +116,22 @@ final class SwitchoverOperationTest {
     }
 
     @Test
+    void warningOfMfsmasterPreventsSwitchoverOnlyIfTheLeaderHasNone() {
+        reportConfigWarning("m3");
+        assertThat(health.disadvantagesOf("m3", Views.SELF.name())).hasSize(1);
+
+        reportConfigWarning(Views.SELF.name());
+        reportConfigWarning("m3");
+
+        assertThatThrownBy(() -> switchOverTo("m3", false)).hasMessageContaining("before-switchover/10-no");
+    }
+
+    private void reportConfigWarning(String node) {
+        var warning = new Degradation(node, ProblemId.CONFIG_WARNING, "a typo");
+        health.accept(node, new HealthReport(0, 0, 0, 0, List.of(), List.of(warning), ""));
+    }
+
+    @Test
     void failsIfNodeOtherThanTargetTakesOver() throws OperationException {
         recordTakeover(5, "m4");
 

@@ -1,0 +1,25 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.master.MasterProcess;
+
+/**
+ * Checks that the unmanaged mfsmaster listens on the ports that mfsha would use after the adoption. A running agent
+ * makes the same check itself.
+ *
+ * @param mismatch the result of {@link MasterProcess#portMismatch}
+ */
+record MasterPortsCheck(Optional<String> mismatch) implements Check {
+    @Override
+    public String subject() {
+        return "ports";
+    }
+
+    @Override
+    public List<Finding> findings() {
+        return mismatch.map(text -> new Finding(ProblemId.MASTER_CONFIG_ERROR, text, "", "")).stream()
+                .toList();
+    }
+}

@@ -1,0 +1,14 @@
+package org.mfsha.agent.admin.doctor;
+
+import java.util.List;
+
+/**
+ * Stands in for a check that has nothing to examine in the current state, for example because no mfsmaster is running
+ * yet. The report lists it apart from those that passed. A check that should have run is a {@link CheckFailed}.
+ */
+record NotChecked(String subject, String reason) implements Check {
+    @Override
+    public List<Finding> findings() {
+        return List.of();
+    }
+}
