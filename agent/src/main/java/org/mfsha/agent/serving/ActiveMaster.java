@@ -85,6 +85,9 @@ public final class ActiveMaster implements AutoCloseable {
     private volatile Lineage lineage;
     private volatile Optional<Position> drainedAt = Optional.empty();
 
+    /** Whether {@link #saveAndExit} has run. The save rotates the changelog, so that its end may be missed. */
+    private volatile boolean wasAskedToSave;
+
     /**
      * Starts the leader log, the preallocation and the health check. Called as soon as mfsmaster is listening, and
      * followed by {@link #start}.
@@ -347,6 +350,7 @@ public final class ActiveMaster implements AutoCloseable {
         if (health.problem().isPresent() || health.toleratedHang().isPresent()) {
             return;
         }
+        wasAskedToSave = true;
         health.close(); // It would take the closed ports for a hang.
         var exited = new CountDownLatch(1);
         var _ = master().stopped().thenRun(exited::countDown);
@@ -380,6 +384,7 @@ public final class ActiveMaster implements AutoCloseable {
                 .completeOnTimeout(false, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         if (!hasExited
+                || wasAskedToSave
                 || tailer.isFileIncomplete()
                 || reserve.problem().isPresent()
                 || leaderLog.problem().isPresent()) {
