@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.mfsha.moosefs.files.Directories;
 import org.mfsha.moosefs.files.DurableFile;
 
