@@ -144,6 +144,11 @@ class MetadataComparisonIT {
                 bytes.set(offset); // lock type (shared or exclusive)
             }
         }
+        if (section.name().equals("PLCK")) {
+            for (int offset = 16; offset < section.lengthBytes(); offset += 37) {
+                bytes.set(offset, offset + 4); // process id, which may come from a masked lock
+            }
+        }
         if (section.name().equals("CHNK")) {
             int offset = 8;
             for (long id = 1; id != 0; ) {
