@@ -2,6 +2,7 @@ package org.mfsha.moosefs.takeover;
 
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -173,6 +174,12 @@ final class OpenInodes {
     boolean isOpen(long session, long inode) {
         Session files = sessions.get(session);
         return files != null && files.contains(inode);
+    }
+
+    /** Returns whether the session has any file open. */
+    boolean hasFiles(long session) {
+        Session files = sessions.get(session);
+        return files != null && Arrays.stream(files.counts).anyMatch(count -> count > 0);
     }
 
     /** Returns the existing sessions that have opened a file at some time. */

@@ -147,7 +147,9 @@ public final class ReplayFilter {
             case ADD -> sessions.accept(ParsedEntry.parse(line));
             case CHANGE, CONNECT, DISCONNECT, DELETE -> {
                 ParsedEntry entry = ParsedEntry.parse(line);
-                if (sessions.isAbsent(entry.number(0))) {
+                // A masked deletion would leave the files open for ever. A rejected one causes a rebuild.
+                boolean closesFiles = effect == OnSessions.DELETE && openFiles.hasFiles(entry.number(0));
+                if (sessions.isAbsent(entry.number(0)) && !closesFiles) {
                     return false;
                 }
                 sessions.accept(entry);

@@ -88,6 +88,12 @@ final class ReplayFilterTest {
     }
 
     @Test
+    void masksDeletionOfAnUnsavedSessionOnlyIfItHasNoOpenFile() {
+        assertThat(masked("ACQUIRE(3,9)", "SESDEL(3)")).isEmpty();
+        assertThat(masked("ACQUIRE(4,9)", "RELEASE(4,9)", "SESDEL(4)")).containsExactly("SESDEL(4)");
+    }
+
+    @Test
     void masksExtendedAttributeWithoutAName() {
         assertThat(masked("SETXATTR(9,,a,0)", "SETXATTR(9,a,,0)")).containsExactly("SETXATTR(9,,a,0)");
     }
