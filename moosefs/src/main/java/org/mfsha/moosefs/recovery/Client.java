@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -193,10 +194,10 @@ public final class Client {
      * Records a message from the master to a connection that has no session yet (matoclserv.c,
      * matoclserv_fuse_register).
      *
-     * @param readOnlySessions the sessions known to be read-only, because a reconnection's reply lacks the flags
+     * @param isReadOnly tests whether a session counts as read-only, because a reconnection's reply lacks the flags
      * @return whether it confirms that an existing session has reconnected
      */
-    boolean unregisteredReply(Packet reply, Set<Long> readOnlySessions) {
+    boolean unregisteredReply(Packet reply, LongPredicate isReadOnly) {
         awaitsReply &= reply.type() == Packet.NOP;
         if (reply.type() != Messages.REGISTER + 1 || registration.isEmpty()) {
             return false;
@@ -208,7 +209,7 @@ public final class Client {
         if (code == RECONNECT && length > 0 && length != 4 && Messages.u8(reply, length - 1) == Messages.OK) {
             session = Messages.u32(request, REGISTER_CODE_OFFSET + 1);
             supportedVersion = isSupported(Messages.u32(request, REGISTER_CODE_OFFSET + 5));
-            readOnly = readOnlySessions.contains(session);
+            readOnly = isReadOnly.test(session);
             registered = true;
             return true;
         }

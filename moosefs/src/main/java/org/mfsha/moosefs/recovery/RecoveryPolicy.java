@@ -50,6 +50,9 @@ public final class RecoveryPolicy {
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
     private final Set<Long> readOnlySessions;
 
+    /** The sessions that the new master has created with write access. */
+    private final Set<Long> newWritableSessions = new HashSet<>();
+
     /** The read-only sessions with open files that have not yet reconnected to get their cache invalidations. */
     private final Set<Long> absentReaders;
 
@@ -238,7 +241,7 @@ public final class RecoveryPolicy {
         if (client.isRegistered()) {
             client.request(id).filter(Request::isInFlight).ifPresent(request -> forget(request, now));
         } else {
-            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id), readOnlySessions);
+            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id), this::isReadOnly);
         }
     }
 
@@ -405,14 +408,23 @@ public final class RecoveryPolicy {
         return resentCreates.resolved();
     }
 
+    /** A client can hide the reply that has created its session, for example by disconnecting before it arrives. */
+    private boolean isReadOnly(long session) {
+        return readOnlySessions.contains(session)
+                || (inherited.isNewSession(session) && !newWritableSessions.contains(session));
+    }
+
     private void onUnregisteredReply(Client client, Packet reply, long now) {
-        boolean reconnected = client.unregisteredReply(reply, readOnlySessions);
+        boolean reconnected = client.unregisteredReply(reply, this::isReadOnly);
         client.endpoint.toClient(reply);
         if (client.isRegistered()) {
             registeredTotal++;
             absentReaders.remove(client.session());
             if (!client.isReadOnly()) {
                 readOnlySessions.remove(client.session());
+                if (inherited.isNewSession(client.session()) && newWritableSessions.size() < Sessions.MAX_SESSIONS) {
+                    newWritableSessions.add(client.session());
+                }
             } else if (readOnlySessions.size() < Sessions.MAX_SESSIONS) {
                 readOnlySessions.add(client.session());
             }

@@ -81,6 +81,7 @@ public final class InheritedState {
     private final Set<Long> sessions;
     private final Set<Long> readers;
     private final Set<Long> readOnlySessions;
+    private final long newestSession;
     private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
     private final RecentChanges changes;
@@ -108,12 +109,13 @@ public final class InheritedState {
         this.sessions = Set.copyOf(sessions);
         this.readers = this.sessions;
         this.readOnlySessions = Set.of();
+        this.newestSession = Long.MAX_VALUE;
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
     }
 
-    private InheritedState(InheritedState state, Set<Long> readOnly) {
+    private InheritedState(InheritedState state, Set<Long> readOnly, long newestSession) {
         this.sleepingWrites = state.sleepingWrites;
         this.changes = state.changes;
         this.writes = state.writes;
@@ -122,14 +124,24 @@ public final class InheritedState {
                 .collect(Collectors.toUnmodifiableSet());
         this.readers = state.readers;
         this.readOnlySessions = Set.copyOf(readOnly);
+        this.newestSession = newestSession;
         this.recentWrites = state.recentWrites;
         this.openFiles = state.openFiles;
         this.creations = state.creations;
     }
 
-    /** Returns a copy in which these sessions only read, so that they own no lock and have no buffered data. */
-    public InheritedState withReadOnlySessions(Set<Long> readOnly) {
-        return new InheritedState(this, readOnly);
+    /**
+     * Returns a copy in which these sessions only read, so that they own no lock and have no buffered data.
+     *
+     * @param newestSession the highest id of all existing sessions; {@link Long#MAX_VALUE} if it is unknown
+     */
+    public InheritedState withReadOnlySessions(Set<Long> readOnly, long newestSession) {
+        return new InheritedState(this, readOnly, newestSession);
+    }
+
+    /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */
+    public boolean isNewSession(long session) {
+        return session > newestSession;
     }
 
     /** Returns the sessions whose export is known to be read-only, with or without open files. */

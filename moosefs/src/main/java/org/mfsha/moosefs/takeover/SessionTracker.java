@@ -155,6 +155,14 @@ final class SessionTracker implements Tracker {
         return List.copyOf(sessions.keySet());
     }
 
+    /** Returns the highest id of an existing session: 0 if there is none, and the maximum if some are not tracked. */
+    long newest() {
+        if (!complete) {
+            return Long.MAX_VALUE;
+        }
+        return sessions.isEmpty() ? 0 : sessions.lastKey();
+    }
+
     /** Returns whether the changelog shows which sessions are connected. Thread-safe. */
     boolean logsReconnections() {
         return logsReconnections;

@@ -390,6 +390,6 @@ public final class TakeoverEntries implements AutoCloseable {
                         creations.inodes(sessions),
                         changes.changes(sessions),
                         locks.sleepingWrites(lastSeconds))
-                .withReadOnlySessions(sessions.readOnly());
+                .withReadOnlySessions(sessions.readOnly(), sessions.newest());
     }
 }

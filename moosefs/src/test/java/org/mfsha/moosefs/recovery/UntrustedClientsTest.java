@@ -32,7 +32,7 @@ final class UntrustedClientsTest {
     private static Scenario withBothOpeners(OpenWrite... writes) {
         return new Scenario(
                 Scenario.inherited(Map.of((long) FILE, Set.of(WRITER, READER)), Map.of(), writes)
-                        .withReadOnlySessions(Set.of(READER)),
+                        .withReadOnlySessions(Set.of(READER), READER),
                 true,
                 Duration.ofMillis(600));
     }
@@ -55,7 +55,8 @@ final class UntrustedClientsTest {
                 new RecentChanges(Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L));
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
-        var scenario = new Scenario(inherited.withReadOnlySessions(Set.of(READER)), true, Duration.ofMillis(600));
+        var scenario =
+                new Scenario(inherited.withReadOnlySessions(Set.of(READER), READER), true, Duration.ofMillis(600));
         scenario.reconnect(READER).assertForwarded(ClientPackets.create(1, "file"));
         Mount writer = scenario.reconnect(WRITER);
 
@@ -78,6 +79,14 @@ final class UntrustedClientsTest {
 
         assertThat(first.client.isReadOnly()).isEqualTo(readOnly);
         assertThat(scenario.reconnect(9).client.isReadOnly()).isEqualTo(readOnly);
+    }
+
+    @Test
+    void newSessionWhoseFlagsWereNeverSeenDelaysNoWrite() {
+        Scenario scenario = withBothOpeners();
+        scenario.reconnect(9).assertForwarded(write(1, FILE));
+
+        scenario.reconnect(WRITER).assertForwarded(write(1, FILE));
     }
 
     @Test
