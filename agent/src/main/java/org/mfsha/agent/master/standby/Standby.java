@@ -3,6 +3,7 @@ package org.mfsha.agent.master.standby;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -105,10 +106,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
             LongConsumer replayedBytes)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        Set<String> repaired = CheckpointRepair.apply(replica.checkpoint());
-        if (!repaired.isEmpty()) {
-            LOG.log(Level.INFO, "corrected the records of clients in the sections {0} of the checkpoint", repaired);
-        }
+        repair(replica.checkpoint());
         MetadataFile checkpoint = MetadataFile.open(replica.checkpoint());
         TakeoverEntries lines = TakeoverEntries.from(checkpoint, Instant.now().getEpochSecond());
         ChangelogFile changelog = null;
@@ -164,6 +162,18 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 master.kill();
             }
         });
+    }
+
+    /** The repair needs space for a copy. A full disk must not prevent a load, which usually succeeds without it. */
+    private static void repair(Path checkpoint) {
+        try {
+            Set<String> repaired = CheckpointRepair.apply(checkpoint);
+            if (!repaired.isEmpty()) {
+                LOG.log(Level.INFO, "corrected the records of clients in the sections {0} of the checkpoint", repaired);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not correct the records of clients in {0}: {1}", checkpoint, e.getMessage());
+        }
     }
 
     /** Waits for one poll interval, and fails if mfsmaster has exited by then. */
