@@ -13,7 +13,7 @@ import org.mfsha.moosefs.wire.MasterRelease;
  * @param installed the release of the installed binary
  * @param running the release of the standby's process; empty if no standby is running
  * @param leader the release of the leader's mfsmaster
- * @param rejected whether the most recent standby has rejected an entry or a checkpoint
+ * @param rejected whether the most recent standby has rejected an entry that is not skipped
  */
 public record MasterVersions(
         Optional<MasterRelease> installed,

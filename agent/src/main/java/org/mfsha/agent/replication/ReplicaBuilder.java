@@ -94,7 +94,7 @@ final class ReplicaBuilder {
                 installed,
                 runningRelease(shared.state),
                 shared.leaderMasterVersion().flatMap(MasterRelease::parse),
-                store.rejectedEntries().preferredCheckpointVersion() > 1);
+                store.rejectedEntries().blocking().isPresent());
     }
 
     /**
