@@ -8,11 +8,13 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.logging.ConsoleHandler;
 import java.util.logging.Formatter;
+import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.mfsha.moosefs.files.Printable;
 
 /**
@@ -21,12 +23,32 @@ import org.mfsha.moosefs.files.Printable;
  */
 final class Logging extends Formatter {
     /** The log manager keeps only weak references to loggers. */
-    private static final Logger PROJECT = Logger.getLogger("org.mfsha");
+    private static final Logger PROJECT = new ProjectLogger();
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSZ", Locale.ROOT)
             .withZone(ZoneId.systemDefault());
 
     private final boolean journal;
+
+    /**
+     * The parent of mfsha's loggers. The log manager resets all loggers in a shutdown hook of its own, which runs
+     * concurrently with the agent's. This logger ignores the reset, so that the shutdown is logged.
+     */
+    private static final class ProjectLogger extends Logger {
+        ProjectLogger() {
+            super("org.mfsha", null);
+        }
+
+        @Override
+        public void removeHandler(Handler handler) {}
+
+        @Override
+        public void setLevel(@Nullable Level level) {
+            if (level != null) {
+                super.setLevel(level);
+            }
+        }
+    }
 
     Logging(boolean journal) {
         this.journal = journal;
@@ -40,7 +62,10 @@ final class Logging extends Formatter {
         handler.setLevel(Level.ALL);
         handler.setFormatter(new Logging(System.getenv("JOURNAL_STREAM") != null));
         LogManager.getLogManager().reset();
+        LogManager.getLogManager().addLogger(PROJECT);
         Logger.getLogger("").addHandler(handler);
+        PROJECT.addHandler(handler);
+        PROJECT.setUseParentHandlers(false);
         setLevel(level);
     }
 

@@ -18,6 +18,7 @@ class CleanStopLabTest extends SharedClusterTests {
         try (ClientWorkload workload = new ClientWorkload(cluster)) {
             long startNanos = System.nanoTime();
             stop("TERM", standby, "w1", leader);
+            assertThat(cluster.log(leader)).contains("shutting down without a new leader");
 
             TakeoverInfo takeover = restart();
 
