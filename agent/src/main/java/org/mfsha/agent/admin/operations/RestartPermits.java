@@ -25,8 +25,11 @@ public final class RestartPermits {
     static final long NEW_LEADER_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** A waiting node repeats its request within this time. */
     static final long MAX_RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
-    /** A permit expires if the node's agent has not stopped within this time. */
-    static final long UNUSED_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /**
+     * A permit expires if the node's agent has not stopped within this time. It covers a switchover, and the 30 s for
+     * which a stopping agent may wait for the sake of its host's chunkserver.
+     */
+    static final long UNUSED_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     /** A node that is not ready again within this time is considered failed, and its permit expires. */
     public static final long RESTART_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
