@@ -18,7 +18,8 @@ import picocli.CommandLine.Spec;
         description = "Return the whole file system to an earlier time or version, UNDOING ALL LATER CHANGES. "
                 + "Run it on the leader. Clients wait while the metadata is restored and loaded. The undone "
                 + "changes stay in the archive. If the command is interrupted, the agent continues; run it "
-                + "again to see the progress. The command succeeds when a standby has the restored metadata too.")
+                + "again without --yes to see the progress. The command succeeds when a standby has the restored "
+                + "metadata too.")
 final class RollbackCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -60,6 +61,7 @@ final class RollbackCommand implements Callable<Integer> {
             throw new CommandException(ExitStatus.FAILED, state.message());
         }
         print(state.message());
+        print("The rollback is done. Do NOT repeat it if this command is interrupted or fails from here on.");
         awaitSecondCopy();
         return ExitStatus.OK;
     }
