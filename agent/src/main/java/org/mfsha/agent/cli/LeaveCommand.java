@@ -12,12 +12,12 @@ import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.LeaveRules;
 import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.Disruption;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.replica.Eligibility.Reason;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -113,22 +113,21 @@ final class LeaveCommand implements Callable<Integer> {
     private Optional<Status> checkedStatus(NodeLeave leave) throws CommandException, IOException {
         Optional<Status> status = status();
         leave.check(status);
-        outage.check(risks(status));
+        outage.check(risks(leave, status));
         return status;
     }
 
     /** Returns what the other nodes lack without this one. With {@code --master}, they are not meant to continue. */
-    private List<Risk> risks(Optional<Status> status) throws CommandException {
+    private List<Risk> risks(NodeLeave leave, Optional<Status> status) throws CommandException {
         return master || status.isEmpty()
                 ? List.of()
-                : agent.risks(status.get())
-                        .risksOf(new Disruption.Stop(status.get().node()));
+                : agent.risks(status.get()).risksOfLeaving(status.get().node(), leave::isServedElsewhere);
     }
 
     /** Also reads the metadata, because a refusal must come while the cluster still serves. */
     private String consequence(NodeLeave leave, Optional<Status> status) throws CommandException, IOException {
         if (!master) {
-            List<Risk> risks = risks(status);
+            List<Risk> risks = risks(leave, status);
             return status.flatMap(Status::leader)
                             .map(leader -> leader + " is still the leader.")
                             .orElse("This command will not start an mfsmaster on this host.")
@@ -176,7 +175,9 @@ final class LeaveCommand implements Callable<Integer> {
         try (Closeable _ = leave.excludeOtherRuns()) {
             leave.forgetLastLeader();
             for (NodeStatus node : LeaveRules.otherReplicas(status)) {
-                if (node.isBlockedBy(Reason.DISSOLVED)) {
+                // An agent of 0.2.0 reports only the text of the reason.
+                if (node.isBlockedBy(Reason.DISSOLVED)
+                        || node.notReadyReason().orElse("").contains(Dissolution.REASON)) {
                     print(setDissolved(node, false));
                 } else if (!node.reachable()) {
                     print(node.name() + " is unreachable: run this command again when it has returned");

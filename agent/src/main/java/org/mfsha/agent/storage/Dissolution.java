@@ -13,6 +13,9 @@ import org.mfsha.moosefs.files.DurableFile;
  * and then records its own epoch. Thread-safe. Only one process may modify each of the two records.
  */
 public final class Dissolution {
+    /** The start of the {@link #blocker}. */
+    public static final String REASON = "the cluster was dissolved";
+
     private final Path dissolvedFile;
     private final Path lastLeaderFile;
     private volatile Optional<String> dissolvedBy;
@@ -39,7 +42,7 @@ public final class Dissolution {
 
     /** Returns why this node must not become the leader, with the remedies. The text fits into a heartbeat. */
     public Optional<String> blocker() {
-        return dissolvedBy.map(node -> "the cluster was dissolved by `mfsha leave --master` on " + node
+        return dissolvedBy.map(node -> REASON + " by `mfsha leave --master` on " + node
                 + ". If it has finished, run `mfsha leave` on all other nodes. Otherwise repeat it, or undo it there"
                 + " with `mfsha leave --cancel`");
     }

@@ -110,6 +110,17 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
         }
     }
 
+    /**
+     * Fails if a directory has no room for the metadata. mfsmaster would repeat a failed save indefinitely, with its
+     * ports closed (metadata.c, meta_term).
+     */
+    static void checkSpace(Path directory, long freeBytes, long metadataBytes) throws IOException {
+        if (freeBytes < metadataBytes) {
+            throw new IOException(directory + " has " + freeBytes + " bytes of free space, but the metadata needs at"
+                    + " least " + metadataBytes + ": free some space, and run this command again");
+        }
+    }
+
     /** Returns the other nodes that have metadata, with which they could serve beside the plain mfsmaster. */
     public static List<NodeStatus> otherReplicas(Status status) {
         return status.nodes().stream()

@@ -9,6 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
+import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
@@ -150,11 +152,28 @@ public final class NodeLeave {
         rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
     }
 
+    /** Returns whether an mfsmaster on another host accepts connections at the virtual IP. May take a second. */
+    public boolean isServedElsewhere() {
+        return host.isServedElsewhere();
+    }
+
     /** Describes the metadata that the plain mfsmaster would load, or fails if it cannot be used. */
     public String describeMetadata() throws IOException {
-        return rules.metadata().isPresent()
-                ? MetadataFile.open(rules.metadata().get()).path().toString()
-                : "the metadata at position " + source().position();
+        if (rules.metadata().isPresent()) {
+            return MetadataFile.open(rules.metadata().get()).path().toString();
+        }
+        LeaveRules.Source source = source();
+        Optional<Segment> checkpoint = source.timeline().checkpointFor(source.version());
+        if (checkpoint.isPresent()) {
+            long bytes = Files.size(checkpoint.get().file());
+            for (Path directory : List.of(data, installation)) {
+                if (Files.isDirectory(directory)) {
+                    LeaveRules.checkSpace(
+                            directory, Files.getFileStore(directory).getUsableSpace(), bytes);
+                }
+            }
+        }
+        return "the metadata at position " + source.position();
     }
 
     private LeaveRules.Source source() throws IOException {

@@ -4,8 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Risk.Kind;
 import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.wire.MasterRelease;
@@ -55,6 +57,32 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             failoverRisk(before, after).ifPresent(risks::add);
         }
         return List.copyOf(risks);
+    }
+
+    /**
+     * Returns what the cluster would lack if a node left it. Unlike a stop, that also takes away metadata with
+     * which the node could serve later.
+     *
+     * @param plainMasterServes whether an mfsmaster serves at the virtual IP; called only if there is no leader
+     */
+    public List<Risk> risksOfLeaving(String name, BooleanSupplier plainMasterServes) {
+        List<Risk> risks = risksOf(new Disruption.Stop(name));
+        boolean mayHaveOnlyCopy = status.leader().isEmpty()
+                && !hasProblem(ProblemId.NODE_REMOVED)
+                && hasServed()
+                && status.nodes().stream()
+                        .anyMatch(
+                                node -> node.name().equals(name) && isCandidate(node) && node.role() != Role.SUPERSEDED)
+                && !plainMasterServes.getAsBoolean();
+        if (!mayHaveOnlyCopy || risks.stream().anyMatch(risk -> risk.kind() == Kind.MASTER)) {
+            return risks;
+        }
+        var lastCopy = new Risk(
+                Kind.MASTER,
+                true,
+                "no mfsmaster is serving, and " + name + " may have the last copy of the metadata"
+                        + " (`mfsha leave --master --force` would serve it)");
+        return Stream.concat(Stream.of(lastCopy), risks.stream()).toList();
     }
 
     /**

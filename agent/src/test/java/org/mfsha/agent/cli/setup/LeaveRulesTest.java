@@ -7,6 +7,7 @@ import static org.mfsha.agent.backup.archive.ArchiveFixtures.lineage;
 import static org.mfsha.agent.backup.archive.ArchiveFixtures.segment;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -151,5 +152,13 @@ final class LeaveRulesTest {
     void movesOnlyOutdatedMetadataThatNoMasterUses(
             String options, boolean unmanaged, boolean outdated, LeaveRules.Installation expected) throws IOException {
         assertThat(rules(options).installation(unmanaged, outdated)).isEqualTo(expected);
+    }
+
+    @Test
+    void refusesDirectoryWithoutRoomForTheMetadata() throws IOException {
+        LeaveRules.checkSpace(Path.of("/data"), 100, 100);
+
+        assertThatThrownBy(() -> LeaveRules.checkSpace(Path.of("/data"), 99, 100))
+                .hasMessageContainingAll("/data", "free some space");
     }
 }

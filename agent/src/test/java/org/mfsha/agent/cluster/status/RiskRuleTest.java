@@ -78,6 +78,21 @@ final class RiskRuleTest {
         assertThat(kinds(rule(cluster), new Disruption.Removal(node))).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        m1 unreachable, m2 rebuilding, w1 witness  | m2 | false | true
+        m1 unreachable, m2 maintenance, w1 witness | m2 | false | true
+        m1 unreachable, m2 maintenance, w1 witness | m2 | true  | false
+        m1 unreachable, m2 maintenance, w1 witness | w1 | false | false
+        m1 leader, m2 maintenance, w1 witness      | m2 | false | false
+        m1 superseded, m2 superseded, w1 witness   | m2 | false | false
+        """)
+    void candidateMustNotLeaveWhileNoMasterServes(String cluster, String node, boolean plainMaster, boolean outage) {
+        assertThat(rule(cluster).risksOfLeaving(node, () -> plainMaster).stream()
+                        .anyMatch(Risk::isOutage))
+                .isEqualTo(outage);
+    }
+
     @Test
     void onlyRisksThatBlockClientsAreOutages() {
         assertThat(rule(HEALTHY).risksOf(new Disruption.Stop("m2")))
