@@ -36,7 +36,9 @@ final class RawRequests {
     private static final int REMEMBERED = 12;
     private static final long CHUNK_BYTES = 1 << 26;
     private static final int FLOCK_SHARED = 2;
+    private static final int FLOCK_TRY_EXCLUSIVE = 3;
     private static final int FLOCK_EXCLUSIVE = 4;
+    private static final int FLOCK_RELEASE = 6;
     private static final MooseVersion FLOCK_CRASH_FIXED = new MooseVersion(4, 58, 1);
 
     private static final List<String> UNUSUAL_NAMES =
@@ -197,8 +199,9 @@ final class RawRequests {
             case 'b' -> out.put((byte) smallNumber());
             case 'k' -> {
                 int command = smallNumber();
-                boolean waits = command == FLOCK_SHARED || command == FLOCK_EXCLUSIVE;
-                out.put((byte) (waits && !mayWaitForFlock ? command - 1 : command)); // The variant that only tries.
+                // mfsmaster treats an unknown command like FLOCK_EXCLUSIVE.
+                boolean waits = command == FLOCK_SHARED || command == FLOCK_EXCLUSIVE || command > FLOCK_RELEASE;
+                out.put((byte) (waits && !mayWaitForFlock ? FLOCK_TRY_EXCLUSIVE : command));
             }
             case 'B' -> {
                 int mask = random.nextInt(256); // Each flag is set in a quarter of the requests.
