@@ -219,7 +219,7 @@ final class Hosts implements AutoCloseable {
     void resetToFreshInstall() throws IOException, InterruptedException {
         machine("w1").run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs");
         for (String name : CHUNKSERVERS) {
-            machine(name).run("systemctl", "disable", "--now", "moosefs-chunkserver");
+            machine(name).run("sh", "-c", "systemctl disable --now moosefs-chunkserver && rm -r /srv/chunks");
         }
         for (Machine machine : machines.values()) {
             machine.run(
