@@ -25,7 +25,7 @@ final class BrokenVariantsTest {
      * simulation makes these tests search for longer; the list can then be updated.
      */
     private static final List<Long> KNOWN_VIOLATING_SEEDS =
-            List.of(755L, 823L, 853L, 873L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L);
+            List.of(755L, 823L, 853L, 873L, 1_502L, 1_509L, 1_542L, 1_552L, 1_573L, 1_625L, 1_660L, 3_294L, 4_774L);
 
     private static final String PAUSE_VIOLATED = "(S[123]|L2).*";
 

@@ -21,39 +21,39 @@ final class RecoveryVariantsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # An append waits at all.
-            RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 0
+            RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 2
             # An append waits for buffered writes.
-            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 0
+            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 21
             # An append waits for an inherited lock.
-            RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 693
+            RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
-            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 947
+            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 1584
             # Appends leave threads for other operations.
-            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 94
+            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 176
             # A write fails after an append has overtaken it.
             RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 52
             # A mount that has left is not reported.
-            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 13
+            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 191
             # A resent removal fails.
-            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 46
+            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 308
             # A new removal does not.
-            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 19
+            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 20
             # A write waits for the chunkservers.
-            RequestScheduler, admits, writable, true, TWO_COPIES, 9
+            RequestScheduler, admits, writable, true, TWO_COPIES, 18
             # REPAIR waits for registration.
-            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 1
+            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 20
             # A shared chunk's lock is not taken over.
-            InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 458
+            InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
             # A snapshot waits while a lock is taken over.
             RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 3033
             # A live owner's lock is not released.
-            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 292
+            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 445
             # A truncation waits for other mounts' caches.
-            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 248
+            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
             # A version is repaired only when that is safe.
-            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 969
+            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 1783
             # The handover waits for absent clients.
-            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 131
+            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 180
             """)
     void rejects(String type, String method, String call, boolean result, Invariant invariant, long firstSeed)
             throws Exception {
