@@ -44,8 +44,9 @@ final class RecoveryVariantsTest {
             RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 20
             # A shared chunk's lock is not taken over.
             InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
-            # A snapshot waits while a lock is taken over.
-            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 3033
+            # A snapshot waits while a lock is taken over. This is rare: the snapshot must overtake that write, while a
+            # frozen chunkserver stalls the lock's owner. Search only seeds with Settings.chunkserverFaults = 90.
+            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 84468
             # A live owner's lock is not released.
             InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 445
             # A truncation waits for other mounts' caches.
