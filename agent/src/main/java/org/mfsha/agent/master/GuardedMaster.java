@@ -1,9 +1,8 @@
 package org.mfsha.agent.master;
 
+import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -326,7 +325,7 @@ public final class GuardedMaster implements AutoCloseable {
     private void readEvents() {
         String reason = "the guard exited without reporting a reason";
         boolean exitReported = false;
-        try (BufferedReader events = reader(guard.getInputStream())) {
+        try (BufferedReader events = guard.inputReader(StandardCharsets.ISO_8859_1)) {
             for (String line = events.readLine(); line != null; line = events.readLine()) {
                 LOG.log(Level.DEBUG, "guard: {0}", line);
                 String[] fields = line.split(" ", 2);
@@ -450,26 +449,22 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     private void readLog(MasterLog log) {
-        try (BufferedReader lines = reader(guard.getErrorStream())) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                output.accept(line);
+        try (var in = new BufferedInputStream(guard.getErrorStream())) {
+            for (var line = MasterOutput.readLine(in); line.isPresent(); line = MasterOutput.readLine(in)) {
+                output.accept(line.get());
                 if (output.isInitialized()) {
                     initialized.complete(null);
                 }
                 if (output.isTerminating() && !saveRequested && !stopped.isDone()) {
                     kill(); // Every operation that mfsmaster has acknowledged is already in its changelog.
                 }
-                log.add(line);
+                log.add(line.get());
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not read the output of mfsmaster", e);
         } finally {
             outputClosed.complete(null);
         }
-    }
-
-    private static BufferedReader reader(InputStream in) {
-        return new BufferedReader(new InputStreamReader(in, StandardCharsets.ISO_8859_1));
     }
 
     private static <T> T await(CompletableFuture<T> future, Duration timeout, String failure)

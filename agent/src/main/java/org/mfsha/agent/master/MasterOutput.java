@@ -60,6 +60,9 @@ final class MasterOutput {
     /** Longer than two messages that each quote the longest changelog entry. */
     private static final int MAX_FILE_BYTES = 512 << 10;
 
+    /** Longer than a message that quotes the longest changelog entry. */
+    static final int MAX_LINE_BYTES = MAX_FILE_BYTES / 2;
+
     private boolean initialized;
     private boolean terminating;
     private boolean failed;
@@ -80,6 +83,21 @@ final class MasterOutput {
                     .lines()
                     .toList();
         }
+    }
+
+    /** Reads a line and discards all but its first {@link #MAX_LINE_BYTES}. Returns empty at the end of the stream. */
+    static Optional<String> readLine(InputStream in) throws IOException {
+        int next = in.read();
+        if (next < 0) {
+            return Optional.empty();
+        }
+        var line = new StringBuilder();
+        for (; next >= 0 && next != '\n'; next = in.read()) {
+            if (line.length() < MAX_LINE_BYTES) {
+                line.append((char) next);
+            }
+        }
+        return Optional.of(line.toString());
     }
 
     synchronized void accept(String line) {

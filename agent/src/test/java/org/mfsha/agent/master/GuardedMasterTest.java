@@ -2,6 +2,7 @@ package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -53,6 +54,17 @@ class GuardedMasterTest {
         try (GuardedMaster master =
                 start("echo loading >&2; echo daemon initialized properly >&2; read kill", Path.of("/dev/full"))) {
             assertThat(master.awaitInitialized(Duration.ofSeconds(30))).isTrue();
+        }
+    }
+
+    @Test
+    void truncatesHugeLineOfMfsmasterAndReadsTheNext() throws Exception {
+        try (GuardedMaster master = start(
+                "{ head -c 4000000 /dev/zero | tr '\\0' x; echo; echo daemon initialized properly; } >&2; read kill")) {
+            assertThat(master.awaitInitialized(Duration.ofSeconds(30))).isTrue();
+
+            assertThat(Files.readAllLines(directory.resolve("log")).getFirst().length())
+                    .isEqualTo(MasterOutput.MAX_LINE_BYTES);
         }
     }
 
