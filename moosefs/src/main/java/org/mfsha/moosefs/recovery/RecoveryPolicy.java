@@ -48,10 +48,9 @@ public final class RecoveryPolicy {
     private final BufferedWrites bufferedWrites;
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
-    private final Set<Long> readOnlySessions;
 
-    /** The sessions that the new master has created with write access. */
-    private final Set<Long> newWritableSessions = new HashSet<>();
+    /** Whether a session is read-only, if its registration has contradicted the assumption of {@link #isReadOnly}. */
+    private final Map<Long, Boolean> readOnlyBySession = new HashMap<>();
 
     /** The read-only sessions with open files that have not yet reconnected to get their cache invalidations. */
     private final Set<Long> absentReaders;
@@ -76,9 +75,8 @@ public final class RecoveryPolicy {
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
         this.deadline = now + TIMEOUT;
-        this.readOnlySessions = new HashSet<>(inherited.readOnlySessions());
         this.absentReaders = new HashSet<>(inherited.readers());
-        absentReaders.retainAll(readOnlySessions);
+        absentReaders.retainAll(inherited.readOnlySessions());
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(outage, now);
         this.resent = new ResentRequests(inherited.changes(), sessions, now);
@@ -327,7 +325,7 @@ public final class RecoveryPolicy {
         Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
         Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
-                .filter(session -> !readOnlySessions.contains(session));
+                .filter(session -> !isReadOnly(session));
         return Stream.concat(writers, absentReaders.stream()).distinct();
     }
 
@@ -410,8 +408,8 @@ public final class RecoveryPolicy {
 
     /** A client can hide the reply that has created its session, for example by disconnecting before it arrives. */
     private boolean isReadOnly(long session) {
-        return readOnlySessions.contains(session)
-                || (inherited.isNewSession(session) && !newWritableSessions.contains(session));
+        return readOnlyBySession.getOrDefault(
+                session, inherited.readOnlySessions().contains(session) || inherited.isNewSession(session));
     }
 
     private void onUnregisteredReply(Client client, Packet reply, long now) {
@@ -420,13 +418,9 @@ public final class RecoveryPolicy {
         if (client.isRegistered()) {
             registeredTotal++;
             absentReaders.remove(client.session());
-            if (!client.isReadOnly()) {
-                readOnlySessions.remove(client.session());
-                if (inherited.isNewSession(client.session()) && newWritableSessions.size() < Sessions.MAX_SESSIONS) {
-                    newWritableSessions.add(client.session());
-                }
-            } else if (readOnlySessions.size() < Sessions.MAX_SESSIONS) {
-                readOnlySessions.add(client.session());
+            if (client.isReadOnly() != isReadOnly(client.session())
+                    && readOnlyBySession.size() < Sessions.MAX_SESSIONS) {
+                readOnlyBySession.put(client.session(), client.isReadOnly());
             }
         }
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).

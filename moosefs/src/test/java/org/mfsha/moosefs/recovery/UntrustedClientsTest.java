@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,6 +114,23 @@ final class UntrustedClientsTest {
         assertThat(scenario.policy.isRecovered(scenario.now)).isFalse();
 
         scenario.reconnect(READER);
+
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+    }
+
+    @Test
+    void newReadOnlySessionIsNotAwaitedHoweverManyThereAre() {
+        Set<Long> readers =
+                LongStream.rangeClosed(1, Sessions.MAX_SESSIONS).boxed().collect(Collectors.toSet());
+        var scenario = new Scenario(
+                Scenario.inherited(Map.of(), Map.of()).withReadOnlySessions(readers, Sessions.MAX_SESSIONS),
+                true,
+                Duration.ofMillis(600));
+        scenario.registration(FINISHED);
+        scenario.advance(2_000);
+        assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
+
+        scenario.reconnect(Sessions.MAX_SESSIONS + 1);
 
         assertThat(scenario.policy.isRecovered(scenario.now)).isTrue();
     }
