@@ -139,8 +139,7 @@ public final class Replay extends Experiment {
     private void round(Lab lab, RandomOperations operations, int round)
             throws IOException, InterruptedException, TimeoutException {
         AgentStatus leader = lab.awaitLeader(0, TIMEOUT);
-        Host standby = lab.host(lab.otherCandidate(leader.node()));
-        lab.awaitHot(standby.name(), TIMEOUT);
+        Host standby = awaitStandby(lab, leader);
         int logged = log(standby).size();
         for (int i = 0; i < operationsPerRound; i++) {
             operations.next();
@@ -208,8 +207,7 @@ public final class Replay extends Experiment {
     private void fuzzRound(Lab lab, RequestFuzzer fuzzer, int round)
             throws IOException, InterruptedException, TimeoutException {
         AgentStatus leader = lab.awaitLeader(0, TIMEOUT);
-        Host standby = lab.host(lab.otherCandidate(leader.node()));
-        lab.awaitHot(standby.name(), TIMEOUT);
+        Host standby = awaitStandby(lab, leader);
         for (int sent = 0; sent < operationsPerRound; sent += RequestFuzzer.BATCH) {
             fuzzer.step(true);
         }
@@ -238,6 +236,13 @@ public final class Replay extends Experiment {
             log(host).stream().filter(REJECTION.asPredicate()).forEach(rejections::add);
         }
         report("rejected entry", rejections.stream().filter(reported::add).toList());
+    }
+
+    private static Host awaitStandby(Lab lab, AgentStatus leader)
+            throws IOException, InterruptedException, TimeoutException {
+        Host standby = lab.host(lab.otherCandidate(leader.node()));
+        lab.awaitHot(standby.name(), TIMEOUT);
+        return standby;
     }
 
     /** Repeats a step while a task, which limits its own duration, runs on another thread. */
