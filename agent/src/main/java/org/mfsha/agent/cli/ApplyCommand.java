@@ -32,6 +32,9 @@ final class ApplyCommand implements Callable<Integer> {
     @Mixin
     private AgentOptions agent;
 
+    @Mixin
+    private OutageOption outage;
+
     @Spec
     private CommandSpec spec;
 
@@ -40,6 +43,7 @@ final class ApplyCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         out.println(agent.request(Api.APPLY, new Api.Apply(true), TIMEOUT));
         out.flush();
+        outage.check(agent.risks().risksOfApplying());
         out.println(dryRun ? "Nothing was changed" : agent.request(Api.APPLY, new Api.Apply(false), TIMEOUT));
         out.flush();
         return ExitStatus.OK;

@@ -6,9 +6,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,9 +25,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RiskExamples;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.storage.Dissolution;
 
 /** Tests the confirmations, refusals and resumption of the commands that replace data or settings. */
 final class ConfirmedCommandsTest {
@@ -65,13 +71,15 @@ final class ConfirmedCommandsTest {
     }
 
     private ControlServer serve(Supplier<String> leader) throws Exception {
-        operations.add(
-                Api.STATUS, (_, _) -> StatusExamples.of("w1", Optional.of(leader.get()), "", 2, List.of(), List.of()));
-        return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
+        return serveStatus(() -> StatusExamples.of("w1", Optional.of(leader.get()), "", 2, List.of(), List.of()));
     }
 
     private ControlServer serveNodes(Supplier<String> nodes) throws Exception {
-        operations.add(Api.STATUS, (_, _) -> RiskExamples.status("w1", nodes.get()));
+        return serveStatus(() -> RiskExamples.status("w1", nodes.get()));
+    }
+
+    private ControlServer serveStatus(Supplier<Status> status) throws Exception {
+        operations.add(Api.STATUS, (_, _) -> status.get());
         return new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1));
     }
 
@@ -163,6 +171,54 @@ final class ConfirmedCommandsTest {
         }
         assertThat(nodes).isEmpty();
         assertThat(output.toString()).contains("waiting for a second copy");
+    }
+
+    @Test
+    void rollbackThatFailsAfterItsRestoreWarnsAgainstARepetition() throws Exception {
+        var states = new ConcurrentLinkedQueue<>(
+                List.of(new Api.RollbackState(true, false, "loading"), new Api.RollbackState(false, true, "done")));
+        operations.add(Api.ROLLBACK_STATE, (_, _) -> states.remove());
+        operations.add(Api.STATUS, (_, _) -> {
+            throw new OperationException("the agent is stopping");
+        });
+        try (var _ = new ControlServer(directory.resolve("control.sock"), operations, Duration.ofMinutes(1))) {
+            assertThat(run("rollback --version 5 --yes")).isEqualTo(ExitStatus.FAILED);
+        }
+
+        assertThat(output.toString()).containsSubsequence("Do NOT repeat it", "the agent is stopping");
+    }
+
+    @Test
+    void applyingStrictModeWithoutStandbyNeedsTheOption() throws Exception {
+        Files.writeString(config, "SYNCHRONOUS = strict\n", StandardOpenOption.APPEND);
+        operations.add(Api.APPLY, (request, _) -> reply(request.dryRun()));
+        try (var _ = serveNodes(() -> "m1 leader, m2 unreachable, w1 witness")) {
+            assertRefused("apply", "all clients wait");
+            assertThat(dryRuns).containsExactly(true);
+
+            assertThat(run("apply --allow-outage")).as("%s", output).isZero();
+            assertThat(dryRuns).containsExactly(true, true, false);
+        }
+    }
+
+    /** An agent of 0.2.0 passes on the text of another node's reason, but not its ID. */
+    @Test
+    void cancelUndoesDissolutionThatTheLocalAgentReportsOnlyAsText() throws Exception {
+        Status status = RiskExamples.status("m1", "m1 leader, m2 standby, m3 maintenance");
+        List<Map<String, Object>> nodes =
+                status.nodes().stream().map(RecordJson::toMap).toList();
+        nodes.get(1).put("notReadyReason", Dissolution.REASON + " by `mfsha leave --master` on m1");
+        List<String> requests = new CopyOnWriteArrayList<>();
+        operations.add(Api.MAINTENANCE, (request, _) -> {
+            requests.add(request.node() + " " + request.enabled());
+            return "done";
+        });
+
+        try (var _ = serveStatus(() -> RiskExamples.with(status, "nodes", nodes))) {
+            assertThat(run("leave --cancel")).as("%s", output).isZero();
+        }
+
+        assertThat(requests).containsExactly("m2 false");
     }
 
     @Test

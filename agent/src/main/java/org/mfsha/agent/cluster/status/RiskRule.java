@@ -86,6 +86,20 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     }
 
     /**
+     * Returns the outage that begins when the leader adopts this rule's value of {@code SYNCHRONOUS}. Empty if there is
+     * none, or if clients are blocked already.
+     */
+    public List<Risk> risksOfApplying() {
+        boolean serves = status.leader().isPresent() && !hasProblem(ProblemId.CLIENTS_BLOCKED);
+        boolean canReplicate = layout().hasStandby(Member::stores) && !hasProblem(ProblemId.SYNCHRONOUS_FAILED);
+        if (!strict || !serves || canReplicate) {
+            return List.of();
+        }
+        String message = "there is no synchronous standby, so " + SynchronousStatus.withoutStandby(true);
+        return List.of(new Risk(Kind.STRICT_COPY, true, message));
+    }
+
+    /**
      * Returns whether a candidate other than the leader stores the leader's metadata now. A command that has started
      * an epoch checks this before it reports success.
      *

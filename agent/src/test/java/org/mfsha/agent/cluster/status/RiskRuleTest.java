@@ -213,4 +213,22 @@ final class RiskRuleTest {
 
         assertThat(new RiskRule(status, false, false).hasSecondCopy(2)).isEqualTo(expected);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        m1 leader, m2 unreachable, w1 witness      | true  | DISK_FAILED        | true
+        m1 leader, m2 rebuilding, w1 witness       | true  | DISK_FAILED        | true
+        m1 leader, m2 standby hot, w1 witness      | true  | SYNCHRONOUS_FAILED | true
+        m1 leader, m2 standby hot, w1 witness      | true  | DISK_FAILED        | false
+        m1 leader, m2 rebuilding sync, w1 witness  | true  | DISK_FAILED        | false
+        m1 leader, m2 unreachable, w1 witness      | true  | CLIENTS_BLOCKED    | false
+        m1 leader, m2 unreachable, w1 witness      | false | DISK_FAILED        | false
+        m1 rebuilding, m2 unreachable, w1 witness  | true  | DISK_FAILED        | false
+        """)
+    void applyingStrictModeIsAnOutageIfItBlocksClientsThatAreServed(
+            String cluster, boolean strict, ProblemId problem, boolean outage) {
+        var rule = new RiskRule(RiskExamples.status("m1", cluster, problem.problem("")), false, strict);
+
+        assertThat(rule.risksOfApplying().stream().anyMatch(Risk::isOutage)).isEqualTo(outage);
+    }
 }
