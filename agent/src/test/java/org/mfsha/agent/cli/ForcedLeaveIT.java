@@ -7,7 +7,9 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,11 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.ControlServer;
+import org.mfsha.agent.cluster.rpc.OperationTable;
+import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.moosefs.files.ReplicaDir;
 
-/** Tests which metadata {@code mfsha leave --master --force} gives to the plain mfsmaster. No agent is running. */
+/** Tests {@code mfsha leave} while no mfsmaster serves, and which metadata it gives to the plain mfsmaster. */
 @Tag("moosefs")
 final class ForcedLeaveIT {
     private static final String FORCED = "leave --yes --master --force";
@@ -43,26 +49,7 @@ final class ForcedLeaveIT {
         Config config = host.config();
         KeyFile.create(config.local().keyFile(), new SecureRandom());
         served = config.master().dataPath().resolve("metadata.mfs");
-        file = Files.writeString(config.local().keyFile().resolveSibling("mfsha.cfg"), """
-                NODE_NAME = a
-                CANDIDATES = a@10.0.0.1, b@10.0.0.2
-                WITNESSES = w@10.0.0.3
-                VIRTUAL_IP = 10.0.0.100/24
-                INTERFACE = %s
-                KEY_FILE = %s
-                DATA_PATH = %s
-                GUARD_PROGRAM = %s
-                MASTER_PROGRAM = %s
-                MASTER_CFG = %s
-                MASTER_DATA_PATH = %s
-                """.formatted(
-                        host.virtualIp().interfaceName(),
-                        config.local().keyFile(),
-                        config.local().dataPath(),
-                        config.local().guardProgram(),
-                        config.master().program(),
-                        config.master().cfg(),
-                        config.master().dataPath()));
+        file = Files.writeString(config.local().keyFile().resolveSibling("mfsha.cfg"), host.configText());
     }
 
     private ReplicaDir createReplica(String... entries) throws Exception {
@@ -122,5 +109,31 @@ final class ForcedLeaveIT {
         assertThat(leave(FORCED + " --metadata " + restored.resolve("metadata.mfs")))
                 .contains("first-name")
                 .doesNotContain("second-name");
+    }
+
+    @Test
+    void refusesToStartIfTheInstallationHasNoRoomForTheMetadata() throws Exception {
+        createReplica(FIRST);
+        Path installation = Files.createDirectories(host.config().master().dataPath());
+        PrivateHost.execute("mount", "-t", "tmpfs", "-o", "size=1", "full", installation.toString());
+        try {
+            Files.writeString(installation.resolve("filler"), "occupies the only page");
+
+            assertRefused(FORCED, "free some space");
+        } finally {
+            PrivateHost.execute("umount", installation.toString());
+        }
+    }
+
+    @Test
+    void refusesToLeaveWithoutAMasterIfThisNodeMayHaveTheLastCopy() throws Exception {
+        Path socket = file.resolveSibling("control.sock");
+        Files.writeString(file, "CONTROL_SOCKET = " + socket + "\n", StandardOpenOption.APPEND);
+        var operations = new OperationTable();
+        operations.add(Api.STATUS, (_, _) -> RiskExamples.status("a", "a maintenance, b unreachable, w unreachable"));
+
+        try (var _ = new ControlServer(socket, operations, Duration.ofMinutes(1))) {
+            assertRefused("leave --yes", "may have the last copy of the metadata");
+        }
     }
 }

@@ -72,26 +72,7 @@ final class NodeLeaveIT {
         new VoterStateFile(data.resolve("voter-state")).initialize();
         Files.writeString(installation.resolve("outdated-metadata.mfs.back-1"), "outdated");
         Files.createDirectory(installation.resolve(".mfsmaster.lock"));
-        Files.writeString(file, """
-                NODE_NAME = a
-                CANDIDATES = a@10.0.0.1, b@10.0.0.2
-                WITNESSES = w@10.0.0.3
-                VIRTUAL_IP = 10.0.0.100/24
-                INTERFACE = %s
-                KEY_FILE = %s
-                DATA_PATH = %s
-                GUARD_PROGRAM = %s
-                MASTER_PROGRAM = %s
-                MASTER_CFG = %s
-                MASTER_DATA_PATH = %s
-                """.formatted(
-                        files.virtualIp().interfaceName(),
-                        config.local().keyFile(),
-                        data,
-                        config.local().guardProgram(),
-                        config.master().program(),
-                        config.master().cfg(),
-                        installation));
+        Files.writeString(file, files.configText());
         replica = files.createReplica(ENTRY);
         store.saveLineage(replica.directory(), ArchiveFixtures.lineage(replica.checkpointVersion()));
         host = new FakeLeavingHost(file, config);

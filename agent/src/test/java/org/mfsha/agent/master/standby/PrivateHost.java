@@ -118,6 +118,30 @@ public final class PrivateHost implements AutoCloseable {
         return config;
     }
 
+    /** Returns an mfsha.cfg with the paths of {@link #config}, for the candidates a and b and a witness. */
+    public String configText() {
+        return """
+                NODE_NAME = a
+                CANDIDATES = a@10.0.0.1, b@10.0.0.2
+                WITNESSES = w@10.0.0.3
+                VIRTUAL_IP = 10.0.0.100/24
+                INTERFACE = %s
+                KEY_FILE = %s
+                DATA_PATH = %s
+                GUARD_PROGRAM = %s
+                MASTER_PROGRAM = %s
+                MASTER_CFG = %s
+                MASTER_DATA_PATH = %s
+                """.formatted(
+                        tag,
+                        config.local().keyFile(),
+                        config.local().dataPath(),
+                        config.local().guardProgram(),
+                        config.master().program(),
+                        config.master().cfg(),
+                        config.master().dataPath());
+    }
+
     public VirtualIpConfig virtualIp() {
         return config.virtualIp().orElseThrow();
     }
@@ -263,7 +287,8 @@ public final class PrivateHost implements AutoCloseable {
                 .build();
     }
 
-    static String execute(String... command) throws IOException {
+    /** Runs a command that must succeed within ten seconds, and returns its output. */
+    public static String execute(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
