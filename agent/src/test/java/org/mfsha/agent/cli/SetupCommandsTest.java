@@ -10,6 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the setup commands with witnesses, which need neither root nor a network. {@code GuideLabTest} covers the
@@ -102,5 +104,18 @@ final class SetupCommandsTest {
         assertThat(err.toString()).contains("every user can modify " + data);
         assertThat(directory.resolve("second.cfg")).doesNotExist();
         assertThat(directory.resolve("second.key")).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"keygen", "invite -c CONFIG --into", "support-bundle -c CONFIG --log /dev/null"})
+    void commandDoesNotWriteThroughALinkThatAnotherUserHasPlanted(String command) throws Exception {
+        Path target = directory.resolve("target");
+        Path link = Files.createSymbolicLink(directory.resolve("output"), target);
+
+        assertThat(run((command.replace("CONFIG", first.toString()) + " " + link).split(" ", -1)))
+                .isNotZero();
+
+        assertThat(err.toString()).contains(link + " already exists");
+        assertThat(target).doesNotExist();
     }
 }

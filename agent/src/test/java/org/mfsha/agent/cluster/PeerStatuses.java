@@ -5,6 +5,7 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.MasterRelease;
 
 /** Creates {@link PeerStatus} values, the content of heartbeats, for tests. */
 public final class PeerStatuses {
@@ -16,6 +17,22 @@ public final class PeerStatuses {
 
     public static PeerStatus full(
             Role role, Position position, long wallMillis, String hardwareAddress, Optional<String> takeover) {
+        return create(role, position, wallMillis, hardwareAddress, takeover, "version: 3.0.117");
+    }
+
+    /** Returns the status of a leader that runs this release of mfsmaster. */
+    public static PeerStatus ofLeaderWith(MasterRelease release) {
+        return create(
+                Role.LEADER, new Position(1, 1), System.currentTimeMillis(), "", Optional.empty(), release.text());
+    }
+
+    private static PeerStatus create(
+            Role role,
+            Position position,
+            long wallMillis,
+            String hardwareAddress,
+            Optional<String> takeover,
+            String masterVersion) {
         return new PeerStatus(
                 role,
                 position.epoch(),
@@ -26,7 +43,7 @@ public final class PeerStatuses {
                 "",
                 false,
                 hardwareAddress,
-                "version: 3.0.117",
+                masterVersion,
                 MasterPorts.DEFAULT,
                 wallMillis,
                 0,

@@ -13,17 +13,22 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.PeerStatuses;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.PhaseTimer;
 import org.mfsha.agent.serving.Takeover;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.ColdStartMarker;
+import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
@@ -33,7 +38,10 @@ import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.RejectedEntry;
 import org.mfsha.moosefs.wire.DownloadLimit;
+import org.mfsha.moosefs.wire.MasterRelease;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Route;
 
 /**
@@ -108,6 +116,31 @@ final class ReplicaFromLeaderIT {
     @Test
     void failsIfLeaderWasReplacedAndReelectedDuringDownload() throws Exception {
         host.run(() -> assertRefused(builder(serving(FIRST), serving(REELECTED))));
+    }
+
+    @Test
+    void olderMfsmasterMayFollowAgainOnceTheEntryThatItRejectedIsSkipped() throws Exception {
+        host.run(() -> {
+            host.launcher().examineFormat();
+            MasterRelease installed = host.launcher().installedRelease().orElseThrow();
+            var newer = new MasterRelease(new MooseVersion(installed.version().major(), 99, 0), installed.format());
+            var peers = new PeerTable();
+            peers.accept(LEADER, 1, PeerStatuses.ofLeaderWith(newer), true);
+            var shared = new SharedState(
+                    peers, ColdStartMarker.open(host.config().local().dataPath()));
+            shared.followedLeader = Optional.of(following(FIRST));
+            RejectedEntries rejections = host.store().rejectedEntries();
+            try {
+                rejections.rejected(new RejectedEntry(900, "1700000000|FLOCK", "error: 32 (Data mismatch)"));
+                assertThat(builder().versions(shared).installedTooOldReason()).isPresent();
+
+                rejections.skip(900);
+
+                assertThat(builder().versions(shared).installedTooOldReason()).isEmpty();
+            } finally {
+                rejections.clear();
+            }
+        });
     }
 
     @Test

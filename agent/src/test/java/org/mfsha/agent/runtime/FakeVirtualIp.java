@@ -27,6 +27,7 @@ final class FakeVirtualIp implements VirtualIp {
     volatile Optional<String> portsInUse = Optional.empty();
     volatile boolean listening;
     volatile boolean hasLink = true;
+    volatile boolean canListConnections = true;
     volatile List<ClientConnection> established = List.of();
 
     private final CallLog calls;
@@ -230,7 +231,10 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public boolean servesOtherHosts(InetSocketAddress endpoint) {
+    public boolean servesOtherHosts(InetSocketAddress endpoint) throws IOException {
+        if (!canListConnections) {
+            throw new IOException("no list of connections");
+        }
         return true;
     }
 }

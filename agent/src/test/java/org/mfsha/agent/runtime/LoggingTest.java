@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.logging.Level;
+import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.ChildJvm;
 
 final class LoggingTest {
     @Test
@@ -39,5 +41,23 @@ final class LoggingTest {
 
         assertThat(new Logging(true).format(record)).isEqualTo("<4>WARNING file ?[2J??\n");
         assertThat(new Logging(false).format(record)).endsWith(" WARNING file ?[2J??\n");
+    }
+
+    @Test
+    void shutdownHookCanLogAfterTheLogManagerHasResetAllLoggers() throws Exception {
+        assertThat(ChildJvm.run("exec", LogsAtShutdown.class)).containsOnlyOnce("DEBUG shutting down");
+    }
+
+    static final class LogsAtShutdown {
+        private LogsAtShutdown() {}
+
+        public static void main(String[] arguments) {
+            Logging.install(System.Logger.Level.DEBUG);
+            System.Logger log = System.getLogger(Agent.class.getName());
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                LogManager.getLogManager().reset(); // The log manager's own hook does this, at an unknown time.
+                log.log(System.Logger.Level.DEBUG, "shutting down");
+            }));
+        }
     }
 }

@@ -2,13 +2,18 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +25,7 @@ import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.RecoveryTracker;
+import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
@@ -29,16 +35,21 @@ import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.net.TransparentProxy;
 
 /** Tests what the readiness checks of a standby report, and how they affect its takeover. */
 final class ReadinessTest {
     private static final Position POSITION = new Position(1, CandidateFixture.END);
+
+    /** A check is reported as failed after up to 20 s. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(60);
 
     @AutoClose
     private CandidateFixture node;
@@ -151,7 +162,9 @@ final class ReadinessTest {
                 "the status",
                 () -> { // A report expires, and the first status is slow.
                     receiveHeartbeat(Role.LEADER, 0);
-                    node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, ""));
+                    node.cluster
+                            .health()
+                            .accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
                     List<ProblemId> ids = collector.collect().problems().stream()
                             .map(Problem::id)
                             .toList();
@@ -167,7 +180,9 @@ final class ReadinessTest {
 
         Await.asserted("the status", () -> {
             receiveHeartbeat(Role.LEADER, 0);
-            node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(), ""));
+            node.cluster
+                    .health()
+                    .accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(), "", Optional.empty()));
             node.cluster.health().acceptSettings("m1", Map.of("SYNCHRONOUS", mode));
             assertThat(collector.collect().problems()).map(Problem::id).contains(expected);
         });
@@ -182,7 +197,11 @@ final class ReadinessTest {
                 "the problem",
                 () -> { // A report expires, and the first status is slow.
                     receiveHeartbeat(Role.LEADER, 0);
-                    node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(shared), ""));
+                    node.cluster
+                            .health()
+                            .accept(
+                                    "m1",
+                                    new HealthReport(0, 0, 0, 0, List.of(), List.of(shared), "", Optional.empty()));
                     return collector.collect().problems().contains(ProblemId.DISK_FAILED.problem("m1: cannot write"));
                 });
     }
@@ -190,11 +209,47 @@ final class ReadinessTest {
     @Test
     void driftIsStillReportedAfterThisNodeHasTakenOver() throws Exception {
         node.cluster.history().add(TakeoverRecords.of(1, "m1", Optional.empty(), "first-start", true));
-        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), ""));
+        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), "", Optional.empty()));
         assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
 
         node.takeOver();
 
         assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
+    }
+
+    @Tag("long")
+    @Test
+    void standbyReportsTheChecksThatKeepFailingToRun() throws Exception {
+        Files.delete(node.cluster.members().config().master().cfg());
+        node.cluster.view().set(Views.following("m1"));
+        try (var _ = new ServerSocket(TransparentProxy.QUERY_PORT)) {
+            monitor.start(Optional.of(sync));
+
+            Await.asserted("the failed checks", REPORT_TIMEOUT, () -> {
+                receiveHeartbeat(Role.LEADER, 0);
+                assertThat(failedChecks(Stream.concat(monitor.problems(), sync.problems().stream())))
+                        .contains("could not check whether the leader", "could not check the MooseFS configuration");
+            });
+        }
+    }
+
+    @Tag("long")
+    @Test
+    void leaderReportsThatItCannotCheckThePathsOfTheClients() {
+        node.virtualIp.canListConnections = false;
+        node.cluster.view().set(Views.leading(LeaderStage.SERVING));
+        var found = List.of(new Degradation("m2", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
+        monitor.watch(new ClientPathMonitor(node.cluster, node.virtualIp));
+
+        Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
+            node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
+            assertThat(failedChecks(monitor.problems())).contains("paths of the clients: no list of connections");
+        });
+    }
+
+    private static String failedChecks(Stream<Problem> problems) {
+        return problems.filter(problem -> problem.id() == ProblemId.CHECK_FAILED)
+                .map(Problem::message)
+                .collect(Collectors.joining("\n"));
     }
 }

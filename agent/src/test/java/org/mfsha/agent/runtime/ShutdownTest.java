@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.runtime.CandidateFixture.Settings;
 import org.mfsha.agent.storage.FinalPositionFile;
@@ -43,6 +45,19 @@ final class ShutdownTest {
             Path directory = node.directory();
             long next = CandidateFixture.endOfChangelog(directory);
             node.guard.onNext("kill", () -> writeAndExit(node, directory, next + 1));
+        }
+
+        assertThat(recorded()).isEmpty();
+    }
+
+    @Test
+    void leaderRecordsNothingAfterMfsmasterHasSavedItsMetadata() throws Exception {
+        try (var node = new CandidateFixture(root, Settings.DEFAULT)) {
+            node.takeOver();
+            Thread saving = Thread.ofPlatform().daemon().start(node.replica.leader()::saveAndStop);
+            Await.until("the wait for the save", () -> saving.getState() == Thread.State.TIMED_WAITING);
+            node.guard.exit("code 0");
+            assertThat(saving.join(Duration.ofMinutes(1))).isTrue();
         }
 
         assertThat(recorded()).isEmpty();

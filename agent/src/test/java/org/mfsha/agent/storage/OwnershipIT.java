@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +65,22 @@ final class OwnershipIT {
         Ownership.of("daemon", "daemon").apply(link);
 
         assertThat(Files.getOwner(file)).isEqualTo(before);
+    }
+
+    /** inotify reports the changes in their order. The new owner of a directory could replace its entries. */
+    @Test
+    void changesOwnerOfDirectoryAfterThatOfItsEntries() throws Exception {
+        Path replica = Files.createDirectory(directory.resolve("replica"));
+        Files.createFile(replica.resolve("file"));
+        try (WatchService changes = directory.getFileSystem().newWatchService()) {
+            WatchKey ofDirectory = directory.register(changes, StandardWatchEventKinds.ENTRY_MODIFY);
+            WatchKey ofEntry = replica.register(changes, StandardWatchEventKinds.ENTRY_MODIFY);
+
+            Ownership.of("daemon", "daemon").applyWithEntries(replica);
+
+            assertThat(changes.poll(30, TimeUnit.SECONDS)).isSameAs(ofEntry);
+            assertThat(changes.poll(30, TimeUnit.SECONDS)).isSameAs(ofDirectory);
+        }
     }
 
     @Test

@@ -2,9 +2,13 @@ package org.mfsha.linux.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Test;
@@ -34,6 +38,40 @@ class ListenersTest {
             assertThat(Listeners.tcpPortsOf(other.pid())).isEmpty();
         } finally {
             other.destroyForcibly();
+        }
+    }
+
+    /** The kernel produces its list in parts of a few hundred sockets, so it omits those that are closed meanwhile. */
+    @Test
+    void filtersListeningSocketsBeforeTheWholeListHasBeenRead() throws Exception {
+        InetAddress address = InetAddress.ofLiteral("127.77.0.1");
+        List<ServerSocket> sockets = new ArrayList<>();
+        try {
+            for (int i = 0; i < 2_000; i++) {
+                sockets.add(new ServerSocket(0, 1, address));
+            }
+
+            Set<Integer> found = TcpConnections.listeningPorts((listening, _) -> {
+                boolean isOwn = listening.equals(address);
+                if (isOwn) {
+                    closeAll(sockets);
+                }
+                return isOwn;
+            });
+
+            assertThat(found.size()).isBetween(1, sockets.size() - 1);
+        } finally {
+            closeAll(sockets);
+        }
+    }
+
+    private static void closeAll(List<ServerSocket> sockets) {
+        try {
+            for (ServerSocket socket : sockets) {
+                socket.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -62,26 +62,6 @@ public sealed interface PeerMessage {
             hardwareAddresses = hardwareAddresses.stream().limit(MAX_ADDRESSES).toList();
             degradations = degradations.stream().limit(MAX_DEGRADATIONS).toList();
         }
-
-        /** Creates the report of a node that has never shut down as the leader. */
-        public HealthReport(
-                long knownConfigVersion,
-                long configVersion,
-                long configDigest,
-                long accountsDigest,
-                List<String> hardwareAddresses,
-                List<Degradation> degradations,
-                String termination) {
-            this(
-                    knownConfigVersion,
-                    configVersion,
-                    configDigest,
-                    accountsDigest,
-                    hardwareAddresses,
-                    degradations,
-                    termination,
-                    Optional.empty());
-        }
     }
 
     /**

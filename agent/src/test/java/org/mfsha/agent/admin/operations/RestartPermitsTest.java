@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerStatuses;
@@ -92,6 +93,15 @@ final class RestartPermitsTest {
         assertMustWait("w1", "m2 holds the restart permit");
         now += RestartPermits.RESTART_TIMEOUT_NANOS;
         assertGranted("w1");
+    }
+
+    @Test
+    void permitOutlastsASwitchoverAndTheWaitForTheHostsChunkserver() throws OperationException {
+        assertGranted("m2");
+
+        now += TimeUnit.SECONDS.toNanos(15 + 30);
+
+        assertMustWait("w1", "m2 holds the restart permit");
     }
 
     @Test

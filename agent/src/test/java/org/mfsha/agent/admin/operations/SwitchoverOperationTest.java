@@ -110,7 +110,7 @@ final class SwitchoverOperationTest {
 
     @Test
     void refusesADegradedTargetUnlessForced() {
-        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(SLOW), ""));
+        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(SLOW), "", Optional.empty()));
         assertThatThrownBy(() -> switchOverTo("m3", false)).hasMessageContaining("m3 is degraded: its disk is slow");
         assertThatThrownBy(() -> switchOverTo("m3", true)).hasMessageContaining("before-switchover/10-no");
     }
@@ -128,7 +128,7 @@ final class SwitchoverOperationTest {
 
     private void reportConfigWarning(String node) {
         var warning = new Degradation(node, ProblemId.CONFIG_WARNING, "a typo");
-        health.accept(node, new HealthReport(0, 0, 0, 0, List.of(), List.of(warning), ""));
+        health.accept(node, new HealthReport(0, 0, 0, 0, List.of(), List.of(warning), "", Optional.empty()));
     }
 
     @Test

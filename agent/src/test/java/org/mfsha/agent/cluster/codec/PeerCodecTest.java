@@ -64,11 +64,12 @@ final class PeerCodecTest {
     void healthReportSurvivesAnUnknownProblemId() throws IOException {
         var unknown = new Degradation("m1", ProblemId.SLOW_DISK, "first");
         var known = new Degradation("m2", ProblemId.CLOCK_OFFSET, "second");
-        byte[] sent = PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end"));
+        byte[] sent = PeerCodec.encode(
+                new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end", Optional.empty()));
         String newer = new String(sent, StandardCharsets.ISO_8859_1).replace("SLOW_DISK", "NEW_CAUSE");
 
         assertThat(PeerCodec.decode(newer.getBytes(StandardCharsets.ISO_8859_1)))
-                .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end"));
+                .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end", Optional.empty()));
     }
 
     @Test
@@ -78,7 +79,9 @@ final class PeerCodecTest {
         byte[] bytes = PeerCodec.encode(report);
 
         assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
-        assertThat(bytes).startsWith(PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end")));
+        assertThat(bytes)
+                .startsWith(
+                        PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end", Optional.empty())));
     }
 
     @Test

@@ -60,7 +60,8 @@ final class RandomPeerMessages {
                 Collections.nCopies(
                         PeerMessage.HealthReport.MAX_DEGRADATIONS,
                         new Degradation("n".repeat(32), ProblemId.CONFIG_WARNING, "m".repeat(225))),
-                "t".repeat(225)));
+                "t".repeat(225),
+                Optional.empty()));
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
         all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));

@@ -25,6 +25,11 @@ public final class Await {
         polling(description).untilAsserted(assertion);
     }
 
+    /** Like {@link #asserted(String, ThrowingRunnable)}, for a state that takes many seconds to arise. */
+    public static void asserted(String description, Duration timeout, ThrowingRunnable assertion) {
+        polling(description).pollInterval(Duration.ofMillis(50)).atMost(timeout).untilAsserted(assertion);
+    }
+
     private static ConditionFactory polling(String description) {
         // Conditions may read state of the test's thread, and the JVM's handler of uncaught exceptions must stay.
         return Awaitility.await(description)

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,9 @@ import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
+import org.mfsha.moosefs.takeover.CheckpointRepair;
 import org.mfsha.moosefs.takeover.LostTail;
 
 /** Tests a standby with the real mfsmaster, gate and guard. */
@@ -423,6 +426,36 @@ final class StandbyIT {
             assertThat(replica.checkpoint()).hasBinaryContent(checkpoint);
             assertThat(replica.changelog()).hasBinaryContent(changelog);
         });
+    }
+
+    @Test
+    void loadsCheckpointWhoseRepairedCopyCannotBeWritten() throws Exception {
+        host.run(() -> {
+            ReplicaDir replica = host.createReplica(VALID_ENTRY);
+            addOpenFileOfUnsavedSession(replica.checkpoint());
+            // Creating the copy fails, as it does on a full disk.
+            Files.createDirectories(Path.of(replica.checkpoint() + ".new", "obstacle"));
+            assertThatThrownBy(() -> CheckpointRepair.apply(replica.checkpoint()))
+                    .isInstanceOf(IOException.class);
+
+            assertThat(loadStandby(replica).nextVersion()).isEqualTo(replica.nextVersion());
+        });
+    }
+
+    /** A record of the section OPEN is {@code session:32 inode:32} (openfiles.c, of_load; 4.59.2). */
+    private static void addOpenFileOfUnsavedSession(Path checkpoint) throws IOException {
+        MetadataFile.Section open =
+                MetadataFile.open(checkpoint).section("OPEN").orElseThrow();
+        int start = Math.toIntExact(open.offset());
+        byte[] original = Files.readAllBytes(checkpoint);
+        ByteBuffer changed = ByteBuffer.allocate(original.length + 8)
+                .put(original, 0, start - Long.BYTES)
+                .putLong(open.lengthBytes() + 8)
+                .putInt(7)
+                .putInt(1)
+                .put(original, start, original.length - start);
+        Files.delete(checkpoint); // Other replicas have links to the same file.
+        Files.write(checkpoint, changed.array());
     }
 
     private Standby loadStandby(ReplicaDir replica) throws IOException, InterruptedException {
