@@ -119,8 +119,11 @@ final class LeaveCommand implements Callable<Integer> {
 
     /** Returns what the other nodes lack without this one. With {@code --master}, they are not meant to continue. */
     private List<Risk> risks(NodeLeave leave, Optional<Status> status) throws CommandException {
-        return master || status.isEmpty()
-                ? List.of()
+        if (master) {
+            return List.of();
+        }
+        return status.isEmpty()
+                ? leave.risksWithoutAgent()
                 : agent.risks(status.get()).risksOfLeaving(status.get().node(), leave::isServedElsewhere);
     }
 

@@ -23,6 +23,9 @@ import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.agent.storage.VoterStateFile;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.moosefs.files.ReplicaDir;
 
 /** Tests {@code mfsha leave} while no mfsmaster serves, and which metadata it gives to the plain mfsmaster. */
@@ -85,6 +88,18 @@ final class ForcedLeaveIT {
 
         assertRefused("leave --yes --master", "this node is not the leader");
         assertThat(leave(FORCED)).contains("first-name", "second-name");
+    }
+
+    @Test
+    void candidateThatMayHaveTheLastCopyLeavesOnlyIfTheOutageIsAccepted() throws Exception {
+        long version = createReplica(FIRST).checkpointVersion();
+        Lineage lineage = ArchiveFixtures.lineage(version);
+        var voter = new VoterStateFile(host.config().local().dataPath().resolve("voter-state"));
+        voter.initialize();
+        voter.save(new VoterState(lineage.epoch(), lineage));
+
+        assertRefused("leave --yes", "may have the last copy");
+        assertThat(run("leave --yes --allow-outage")).as("%s", output).isZero();
     }
 
     @Test

@@ -19,10 +19,13 @@ import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
 import org.mfsha.agent.backup.archive.Segment;
+import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.cluster.status.RiskRule;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.OutdatedInstallation;
@@ -31,6 +34,8 @@ import org.mfsha.agent.storage.InstanceLock;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.core.NodeKind;
+import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
@@ -150,6 +155,25 @@ public final class NodeLeave {
         // With --force, the voter state may be unreadable.
         boolean lastLeader = !rules.force() && isLastLeader();
         rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
+    }
+
+    /** Returns what can be seen without an agent of the risks of leaving. May take a second. */
+    public List<Risk> risksWithoutAgent() {
+        Node self = config.cluster().self();
+        return self.kind() == NodeKind.CANDIDATE && mayHaveServed() && !host.isServedElsewhere()
+                ? List.of(RiskRule.lastCopy(self.name()))
+                : List.of();
+    }
+
+    /** Returns whether this node may belong to a cluster that has had a leader, and that was not superseded. */
+    private boolean mayHaveServed() {
+        Path voterState = data.resolve("voter-state");
+        try {
+            VoterState state = new VoterStateFile(voterState).load();
+            return state.accepted().epoch() > 0 && !state.isSuperseded();
+        } catch (IOException _) {
+            return Files.exists(voterState); // A damaged file proves nothing. A node that has never run has none.
+        }
     }
 
     /** Returns whether an mfsmaster on another host accepts connections at the virtual IP. May take a second. */

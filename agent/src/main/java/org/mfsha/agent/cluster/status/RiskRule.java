@@ -77,12 +77,16 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (!mayHaveOnlyCopy || risks.stream().anyMatch(risk -> risk.kind() == Kind.MASTER)) {
             return risks;
         }
-        var lastCopy = new Risk(
+        return Stream.concat(Stream.of(lastCopy(name)), risks.stream()).toList();
+    }
+
+    /** Returns the risk that a candidate leaves a cluster which has served, while no mfsmaster serves. */
+    public static Risk lastCopy(String name) {
+        return new Risk(
                 Kind.MASTER,
                 true,
                 "no mfsmaster is serving, and " + name + " may have the last copy of the metadata"
                         + " (`mfsha leave --master --force` would serve it)");
-        return Stream.concat(Stream.of(lastCopy), risks.stream()).toList();
     }
 
     /**
