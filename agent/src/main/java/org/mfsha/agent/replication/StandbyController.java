@@ -38,7 +38,6 @@ import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.core.replica.Step;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
-import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
  * Implements the standby role by executing the steps that the core's {@link ReplicaCoordinator} chooses: builds
@@ -83,6 +82,7 @@ final class StandbyController {
 
     private Optional<Step.Lost> reportedLoss = Optional.empty();
     private Step.Source buildSource = Step.Source.LEADER;
+    private int skippedEntries;
     private boolean closed;
 
     /** @param prepareTakeover runs whenever a new standby has become hot */
@@ -450,7 +450,8 @@ final class StandbyController {
     private void onBuildFailed(long buildId, String description, Throwable failure) throws IOException {
         if (buildExecutor.finish(buildId, false)) {
             String reason = Failures.message(failure);
-            if (failure instanceof LoadKilledException || isMasterTooOld()) {
+            boolean rejected = store.rejectedEntries().blocking().isPresent();
+            if (failure instanceof LoadKilledException || rejected || isMasterTooOld()) {
                 coordinator.onBuildKilled();
             } else {
                 coordinator.onBuildFailed(buildSource);
@@ -481,12 +482,17 @@ final class StandbyController {
         }
     }
 
-    /** Stops using a log whose mfsmaster has exited or whose files have failed, and builds a new replica. */
+    /**
+     * Stops using a log whose mfsmaster has exited or whose files have failed, and builds a new replica. Files with a
+     * rejected entry remain the second copy: the entry can be skipped, and MooseFS 3 saves only on the hour.
+     */
     void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
         if (shared.state.ifFollowing().equals(Optional.of(log)) && !closed) {
-            boolean rejected = log instanceof Standby standby && recordRejectedEntry(standby);
+            if (log instanceof Standby standby) {
+                recordRejectedEntry(standby);
+            }
             stopFollowing(reason);
-            coordinator.onStandbyFailed(filesFailed || (rejected && !isMasterTooOld()));
+            coordinator.onStandbyFailed(filesFailed);
             reconcile();
         }
     }
@@ -496,13 +502,9 @@ final class StandbyController {
         return builder.runningTooOldReason(shared).isPresent();
     }
 
-    /**
-     * Records the changelog entry, if any, that made the standby's mfsmaster exit, and returns whether there is one.
-     */
-    boolean recordRejectedEntry(Standby standby) {
-        Optional<RejectedEntry> rejected = standby.rejectedEntry();
-        rejected.ifPresent(store.rejectedEntries()::rejected);
-        return rejected.isPresent();
+    /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
+    void recordRejectedEntry(Standby standby) {
+        standby.rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
     }
 
     /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */
@@ -527,6 +529,11 @@ final class StandbyController {
                 .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
         if (leader.isPresent()) {
             shared.followedLeader = Optional.of(replicator.locate(leader.get()));
+        }
+        int skipped = store.rejectedEntries().skippedCount();
+        if (skipped != skippedEntries) {
+            skippedEntries = skipped;
+            coordinator.onEntrySkipped();
         }
         ReplicaState before = shared.state;
         executeSteps();

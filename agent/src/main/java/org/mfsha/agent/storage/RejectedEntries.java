@@ -125,6 +125,11 @@ public final class RejectedEntries {
         return entry;
     }
 
+    /** Returns the length of the skip list, which only grows. */
+    public int skippedCount() {
+        return skipped.size();
+    }
+
     /** Returns whether an entry is in the skip list and must be masked. */
     public boolean isSkipped(ChangelogEntry line) {
         for (RejectedEntry entry : skipped) {

@@ -62,8 +62,8 @@ public final class ReplicaCoordinator {
     }
 
     /**
-     * Like {@link #onBuildFailed}, if mfsmaster was killed from outside, or is too old for the files. The local files
-     * remain a second copy.
+     * Like {@link #onBuildFailed}, if mfsmaster was killed from outside, is too old for the files, or has rejected an
+     * entry that the operator could skip. The local files remain a second copy.
      */
     public void onBuildKilled() {
         preferLocalFiles = !preferLocalFiles;
@@ -75,12 +75,17 @@ public final class ReplicaCoordinator {
      * Records that the standby has exited or could not continue. The cause is probably in its files, so the next
      * replica is built from the leader.
      *
-     * @param filesFailed whether that is certain: mfsmaster has rejected an entry, or the disk has failed
+     * @param filesFailed whether the files are no second copy any more, as after a failure of the disk
      */
     public void onStandbyFailed(boolean filesFailed) {
         condition = filesFailed ? FileCondition.SUSPECT : condition;
         preferLocalFiles = false;
         awaitedLeader = Optional.empty();
+    }
+
+    /** Records that a rejected entry is skipped from now on, so that the earlier failures delay no further build. */
+    public void onEntrySkipped() {
+        leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
     }
 
     /** Records that the leader cannot provide the entries that continue the local log. */

@@ -287,6 +287,21 @@ final class ReplicaCoordinatorTest {
     }
 
     @Test
+    void retriesLocalFilesPromptlyAfterAnEntryWasSkipped() {
+        ReplicaInputs failedLeader = given(Fact.LEADER_HAS_SERVED);
+        for (int failures = 0; failures < 7; failures++) {
+            coordinator.onBuildKilled();
+        }
+        assertThat(next(files(EIGHT), SECOND, failedLeader)).isInstanceOf(Wait.class);
+        seconds += 3;
+        assertThat(next(files(EIGHT), SECOND, failedLeader)).isInstanceOf(Wait.class);
+
+        coordinator.onEntrySkipped();
+
+        assertThat(next(files(EIGHT), SECOND, failedLeader)).isEqualTo(build(Source.LOCAL_FILES));
+    }
+
+    @Test
     void omitsEntriesWrittenByFailedTakeover() {
         var failed = new LocalData.Files(SEVEN, OptionalLong.of(95), ID);
 

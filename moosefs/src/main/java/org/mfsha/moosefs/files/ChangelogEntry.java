@@ -20,6 +20,12 @@ public final class ChangelogEntry {
      */
     private static final String MASK = ChangelogOperation.IDLE.format() + "#";
 
+    /**
+     * The longest line, without its terminator, that MooseFS 3 reads at once. It takes the rest of a longer line for
+     * garbage, and ignores all later entries (merger.c, merger_nextentry, 3.0.117).
+     */
+    private static final int MAX_REPLAYED_LINE_CHARS = 199_998;
+
     private static final String SNAPSHOT_PREFIX = ChangelogOperation.SNAPSHOT + "(";
 
     /** The caller's groups in a SNAPSHOT entry. A name cannot match, because its commas and parentheses are escaped. */
@@ -222,10 +228,14 @@ public final class ChangelogEntry {
         return !padded().equals(text);
     }
 
-    /** Returns a line that mfsmaster replays as a no-op, and that {@link #split} converts back into this entry. */
+    /**
+     * Returns a line that mfsmaster replays as a no-op, and that {@link #split} converts back into this entry. An entry
+     * of almost {@link #MAX_TEXT_CHARS} loses its last characters.
+     */
     public byte[] maskedBytes() {
         int start = text.indexOf('|') + 1;
-        return (version + ": " + text.substring(0, start) + MASK + text.substring(start) + "\n")
+        String line = version + ": " + text.substring(0, start) + MASK + text.substring(start);
+        return (line.substring(0, Math.min(line.length(), MAX_REPLAYED_LINE_CHARS)) + "\n")
                 .getBytes(StandardCharsets.ISO_8859_1);
     }
 

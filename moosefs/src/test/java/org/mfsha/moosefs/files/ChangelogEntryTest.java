@@ -37,6 +37,17 @@ final class ChangelogEntryTest {
     }
 
     @Test
+    void masksTheLongestEntryInALineThatMooseFs3ReadsAtOnce() {
+        var entry = new ChangelogEntry(8, "1|SESADD(" + "a".repeat(ChangelogEntry.MAX_TEXT_CHARS - 10));
+
+        assertThat(entry.maskedBytes().length).isLessThan(200_000);
+        assertThat(entry.maskedBytes())
+                .asString()
+                .startsWith("8: 1|IDLE()#SESADD(a")
+                .endsWith("a\n");
+    }
+
+    @Test
     void recognizesEveryOperationOnlyByItsExactName() {
         for (ChangelogOperation operation : ChangelogOperation.values()) {
             String name = operation.name();
