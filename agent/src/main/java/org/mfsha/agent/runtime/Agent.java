@@ -84,6 +84,7 @@ public final class Agent implements AutoCloseable {
     private final UpgradeDetector upgradeDetector = UpgradeDetector.ofThisProcess();
     private final CountDownLatch failed = new CountDownLatch(1);
     private final ThreadFailures failures = new ThreadFailures(failed::countDown);
+    private final DiskMonitor disk;
     private final InSyncWriter inSyncWriter;
     private final MessageDispatcher dispatcher;
     private final Cluster cluster;
@@ -105,7 +106,8 @@ public final class Agent implements AutoCloseable {
         Path dataPath = config.local().dataPath();
         var voterStateFile = new VoterStateFile(dataPath.resolve("voter-state"));
         VoterState voterState = voterStateFile.loadAtStartup(dataPath);
-        this.inSyncWriter = new InSyncWriter(dataPath);
+        this.disk = new DiskMonitor(dataPath);
+        this.inSyncWriter = new InSyncWriter(dataPath, disk);
         long session = SessionNumber.next(dataPath);
         var settings = new ElectionSettings(
                 config.cluster().voters().stream().map(Node::name).toList(), config.value(Key.LEASE_MILLIS));
@@ -138,8 +140,7 @@ public final class Agent implements AutoCloseable {
                 new StepDown(members, network, peers, events, view),
                 failed);
 
-        this.readiness =
-                new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), inSyncWriter::writeTime);
+        this.readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
         boolean hasReplica = config.cluster().self().kind().hasReplica();
         Optional<Candidate> candidate = hasReplica
                 ? Optional.of(new Candidate(
@@ -192,7 +193,7 @@ public final class Agent implements AutoCloseable {
         this.status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings()::reloaded);
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters());
-        this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, inSyncWriter)::collect);
+        this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
         members.setListener(this::membersChanged);
     }
 
@@ -345,7 +346,7 @@ public final class Agent implements AutoCloseable {
                         failures.problem().stream(),
                         upgradeDetector.problem().stream(),
                         cluster.members().problems().stream(),
-                        inSyncWriter.problems())
+                        disk.problems())
                 .flatMap(problems -> problems)
                 .toList();
     }

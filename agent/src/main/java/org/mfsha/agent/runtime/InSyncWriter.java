@@ -3,20 +3,9 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Collections;
-import java.util.Deque;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.election.Coordinator;
@@ -24,42 +13,19 @@ import org.mfsha.core.protocol.InSyncSet;
 
 /**
  * Persists the latest in-sync set that this voter has received. It writes in a separate thread, so elections do not
- * wait for it. It also rewrites the file every 15 seconds, to detect a failing or nearly full disk before an election
- * needs it.
+ * wait for it. It also rewrites an unchanged set whenever the {@link DiskMonitor} needs a test write.
  */
 final class InSyncWriter {
     private static final Logger LOG = System.getLogger(InSyncWriter.class.getName());
-    private static final long TEST_INTERVAL_SECONDS = 15;
-    /** A write that takes longer is reported as hanging. On unreachable network storage, it may never complete. */
-    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final long LOW_DISK_BYTES = 128L << 20;
-
-    /** The number of writes that are measured together, because a single slow write is normal on a busy host. */
-    private static final int SAMPLES = 3;
-
-    /** A write that takes longer is repeated after one second to confirm the measurement. */
-    private static final Duration SLOW_WRITE_THRESHOLD = Duration.ofMillis(100);
-
-    private final Deque<Duration> writeTimes = new ArrayDeque<>();
-    private volatile Duration writeTime = Duration.ZERO;
-    private final Path dataPath;
-    private final Duration writeTimeout;
     private final InSyncFile file;
+    private final DiskMonitor disk;
     private final Semaphore changed = new Semaphore(0);
     private volatile InSyncSet latest;
-    private volatile Optional<Problem> problem = Optional.empty();
-    private volatile Optional<Problem> warning = Optional.empty();
-    private volatile OptionalLong writingSince = OptionalLong.empty();
 
-    InSyncWriter(Path dataPath) {
-        this(dataPath, WRITE_TIMEOUT);
-    }
-
-    InSyncWriter(Path dataPath, Duration writeTimeout) {
-        this.dataPath = dataPath;
-        this.writeTimeout = writeTimeout;
+    InSyncWriter(Path dataPath, DiskMonitor disk) {
         this.file = new InSyncFile(dataPath.resolve("in-sync"));
+        this.disk = disk;
         this.latest = load();
     }
 
@@ -93,85 +59,15 @@ final class InSyncWriter {
         }
     }
 
-    /** Returns the reason why a vote could not be persisted at present; empty if the disk works. */
-    Optional<Problem> problem() {
-        long now = System.nanoTime();
-        OptionalLong since = writingSince;
-        return since.isPresent() && now - since.getAsLong() > writeTimeout.toNanos()
-                ? Optional.of(new Problem(
-                        ProblemId.DISK_FAILED,
-                        "a write to this node's disk has been blocked for "
-                                + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
-                                + " s, so the node can neither vote nor take over: "
-                                + "check the storage that holds DATA_PATH"))
-                : problem;
-    }
-
-    /** Returns the current disk problem, or otherwise the warning about low disk space, if any. */
-    Stream<Problem> problems() {
-        return problem().or(() -> warning).stream();
-    }
-
     private void run() {
         try {
             while (true) {
-                boolean needsSample = writeTimes.isEmpty()
-                        || (writeTimes.getLast().compareTo(SLOW_WRITE_THRESHOLD) > 0
-                                && writeTime.compareTo(SLOW_WRITE_THRESHOLD) <= 0);
-                boolean _ = changed.tryAcquire(needsSample ? 1 : TEST_INTERVAL_SECONDS, TimeUnit.SECONDS);
+                boolean _ = changed.tryAcquire(disk.secondsUntilNextTest(), TimeUnit.SECONDS);
                 changed.drainPermits();
-                save();
+                disk.measure(() -> file.save(latest));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private void save() {
-        writingSince = OptionalLong.of(System.nanoTime());
-        try {
-            file.save(latest);
-            recordWriteTime(Duration.ofNanos(System.nanoTime() - writingSince.getAsLong()));
-            warning = lowDisk(dataPath, Files.getFileStore(dataPath).getUsableSpace());
-            problem = Optional.empty();
-        } catch (IOException e) {
-            if (problem.isEmpty()) {
-                LOG.log(Level.ERROR, "could not write to DATA_PATH", e);
-            }
-            problem = Optional.of(new Problem(
-                    ProblemId.DISK_FAILED,
-                    "this node could not write to its disk (" + e.getMessage()
-                            + "), so its agent will exit when it has to vote: make DATA_PATH writable"));
-        } finally {
-            writingSince = OptionalLong.empty();
-        }
-    }
-
-    private void recordWriteTime(Duration time) {
-        writeTimes.addLast(time);
-        if (writeTimes.size() > SAMPLES) {
-            writeTimes.removeFirst();
-        }
-        writeTime = writeTimes.size() < SAMPLES ? Duration.ZERO : Collections.min(writeTimes);
-    }
-
-    /**
-     * Returns the estimated time to persist a vote: the fastest of the recent writes, which need the same two fsyncs.
-     */
-    Duration writeTime() {
-        return writeTime;
-    }
-
-    /**
-     * Returns a warning if little disk space is left. On a full disk, a standby cannot replicate and a leader has to
-     * switch over.
-     */
-    static Optional<Problem> lowDisk(Path dataPath, long freeBytes) {
-        return freeBytes >= LOW_DISK_BYTES
-                ? Optional.empty()
-                : Optional.of(new Problem(
-                        ProblemId.DISK_SPACE_LOW,
-                        "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
-                                + ": free some space, or this node will soon be unable to act as standby or leader"));
     }
 }

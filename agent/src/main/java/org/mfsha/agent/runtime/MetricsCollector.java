@@ -13,13 +13,13 @@ final class MetricsCollector {
     private final StatusCollector status;
     private final Cluster cluster;
     private final LocalNode node;
-    private final InSyncWriter inSyncWriter;
+    private final DiskMonitor disk;
 
-    MetricsCollector(StatusCollector status, Cluster cluster, LocalNode node, InSyncWriter inSyncWriter) {
+    MetricsCollector(StatusCollector status, Cluster cluster, LocalNode node, DiskMonitor disk) {
         this.status = status;
         this.cluster = cluster;
         this.node = node;
-        this.inSyncWriter = inSyncWriter;
+        this.disk = disk;
     }
 
     Snapshot collect() {
@@ -33,7 +33,7 @@ final class MetricsCollector {
                 cluster.network().health(),
                 node.archiveStatus(),
                 node.verifications().flatMap(VerificationLog::last),
-                inSyncWriter.problem().map(Problem::message),
+                disk.problem().map(Problem::message),
                 ProcessStats::ofThisProcess);
     }
 

@@ -14,14 +14,14 @@ import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
 
-final class InSyncWriterTest {
+final class DiskMonitorTest {
     @TempDir
     private Path directory;
 
     @Test
     void warnsAboutLowDiskSpace() {
-        assertThat(InSyncWriter.lowDisk(directory, 1L << 30)).isEmpty();
-        assertThat(InSyncWriter.lowDisk(directory, 100L << 20))
+        assertThat(DiskMonitor.lowDisk(directory, 1L << 30)).isEmpty();
+        assertThat(DiskMonitor.lowDisk(directory, 100L << 20))
                 .get()
                 .asString()
                 .contains("only 100.0 MiB of disk space is left in " + directory, "free some space");
@@ -31,19 +31,20 @@ final class InSyncWriterTest {
     void reportsBlockedWriteWithoutBlockingCaller() throws IOException, InterruptedException {
         Path spare = Files.createFile(directory.resolve("in-sync.spare"));
         Process holder = FileLease.hold(spare);
-        var writer = new InSyncWriter(directory, Duration.ofMillis(50));
+        var disk = new DiskMonitor(directory, Duration.ofMillis(50));
+        var writer = new InSyncWriter(directory, disk);
         try {
             assertThat(holder.inputReader().readLine()).isEqualTo("held");
             writer.start();
             writer.observe(Views.following("a", new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF))));
-            Await.until("the blocked write is reported", () -> writer.problem().isPresent());
-            assertThat(writer.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
+            Await.until("the blocked write is reported", () -> disk.problem().isPresent());
+            assertThat(disk.problems()).singleElement().asString().contains("has been blocked for", "DATA_PATH");
         } finally {
             holder.destroy();
         }
         Await.until(
                 "the blocked write is no longer reported",
-                () -> writer.problem()
+                () -> disk.problem()
                         .filter(problem -> problem.message().contains("has been blocked"))
                         .isEmpty());
     }
