@@ -32,7 +32,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.agent.master.SwapWarning;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
@@ -354,11 +354,17 @@ public final class ReplicaController
                         : "")
                 + shared.notReadyReason
                 + builder.progress().map(progress -> " (" + progress + ")").orElse("")
-                + shared.scanFailure
-                        .filter(_ -> shared.state instanceof ReplicaState.NoData && shared.followedLeader.isEmpty())
-                        .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
-                                + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
-                        .orElse("");
+                + describeScanFailure();
+    }
+
+    private String describeScanFailure() {
+        if (!(shared.state instanceof ReplicaState.NoData) || shared.followedLeader.isPresent()) {
+            return "";
+        }
+        return shared.scanFailure
+                .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
+                        + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
+                .orElse("");
     }
 
     private NodeId self() {
@@ -489,7 +495,7 @@ public final class ReplicaController
 
     private static Optional<String> swapProblem(Standby standby) {
         try {
-            return MemoryRequirement.swapProblem(standby.pid(), Path.of("/proc"));
+            return SwapWarning.forStandby(standby.pid(), Path.of("/proc"));
         } catch (IOException _) {
             return Optional.empty(); // mfsmaster has just exited, which is reported separately.
         }

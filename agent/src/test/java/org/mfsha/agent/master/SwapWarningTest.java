@@ -8,15 +8,15 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class MemoryRequirementTest {
+final class SwapWarningTest {
     @Test
     void reportsOnlyEnoughSwappedMemoryToProlongATakeover(@TempDir Path proc) throws IOException {
         Path status = Files.createDirectory(proc.resolve("7")).resolve("status");
 
         Files.writeString(status, "VmRSS:\t  900000 kB\nVmSwap:\t    4096 kB\n");
-        assertThat(MemoryRequirement.swapProblem(7, proc)).isEmpty();
+        assertThat(SwapWarning.forStandby(7, proc)).isEmpty();
 
         Files.writeString(status, "VmRSS:\t  1000 kB\nVmSwap:\t  512000 kB\n");
-        assertThat(MemoryRequirement.swapProblem(7, proc).orElseThrow()).contains("500 MiB", "LOCK_MEMORY");
+        assertThat(SwapWarning.forStandby(7, proc).orElseThrow()).contains("500 MiB", "LOCK_MEMORY");
     }
 }
