@@ -60,9 +60,11 @@ public final class ServiceManager implements AutoCloseable {
     /** Reads the watchdog timeout as described in sd_watchdog_enabled(3). */
     private static Optional<Duration> watchdogTimeout(Map<String, String> environment) {
         String self = Long.toString(ProcessHandle.current().pid());
+        if (!environment.getOrDefault("WATCHDOG_PID", self).equals(self)) {
+            return Optional.empty();
+        }
         return Optional.ofNullable(environment.get("WATCHDOG_USEC"))
                 .filter(micros -> micros.matches("[0-9]{1,15}"))
-                .filter(_ -> environment.getOrDefault("WATCHDOG_PID", self).equals(self))
                 .map(micros -> Duration.ofNanos(Long.parseLong(micros) * 1_000));
     }
 

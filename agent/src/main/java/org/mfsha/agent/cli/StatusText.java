@@ -136,10 +136,11 @@ public final class StatusText {
             case CLIENTS -> "waiting for clients";
             case HANDOVER, COMPLETE -> "moving clients to direct connections";
         };
-        String remaining = recovery.remainingMillis()
-                .filter(_ -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
-                .map(millis -> ", about " + Math.ceilDiv(millis, 1_000) + " s remaining")
-                .orElse("");
+        String remaining = recovery.phase() == RecoveryStatus.Phase.REGISTRATION
+                ? recovery.remainingMillis()
+                        .map(millis -> ", about " + Math.ceilDiv(millis, 1_000) + " s remaining")
+                        .orElse("")
+                : "";
         String proxy = "proxied clients: " + recovery.proxiedClients() + ", delayed requests: "
                 + recovery.delayedRequests() + " now, " + recovery.delayedRequestsTotal() + " in total";
         return List.of(

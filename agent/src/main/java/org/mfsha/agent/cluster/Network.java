@@ -90,10 +90,10 @@ public final class Network implements AutoCloseable {
         dispatcher.setKeyListener(keys::setNewestOf);
         Node self = members.cluster().self();
         this.listenAddresses = members.cluster().agentAddresses(self);
-        this.clientNetworkAddress = members.config()
-                .virtualIp()
-                .filter(_ -> listenAddresses.size() > 1 && !members.cluster().isExternal())
-                .flatMap(virtualIp -> virtualIp.addressInSubnet(self));
+        this.clientNetworkAddress =
+                listenAddresses.size() > 1 && !members.cluster().isExternal()
+                        ? members.config().virtualIp().flatMap(virtualIp -> virtualIp.addressInSubnet(self))
+                        : Optional.empty();
         this.transport = new DatagramTransport(
                 listenAddresses,
                 peers(),

@@ -79,8 +79,10 @@ public enum SettingsFile {
      */
     public static Optional<Map.Entry<SettingsFile, String>> decode(String line) {
         String[] fields = line.split(" ", -1);
+        if (fields.length < 2) {
+            return Optional.empty();
+        }
         return byName(fields[0])
-                .filter(_ -> fields.length > 1)
                 .map(file -> Map.entry(
                         file, new String(Base64.getDecoder().decode(fields[1]), StandardCharsets.ISO_8859_1)));
     }

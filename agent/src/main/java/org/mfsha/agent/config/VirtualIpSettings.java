@@ -35,7 +35,7 @@ final class VirtualIpSettings {
         List<VirtualIpConfig> virtualIps = new ArrayList<>();
         for (String item : items) {
             String[] parts = item.split("/", -1);
-            Optional<Inet4Address> address = ValueType.parseIpv4(parts[0]).filter(_ -> parts.length == 2);
+            Optional<Inet4Address> address = parts.length == 2 ? ValueType.parseIpv4(parts[0]) : Optional.empty();
             Optional<Long> prefix =
                     ValueType.parseLong(parts[parts.length - 1]).filter(bits -> bits >= 1 && bits <= 32);
             if (address.isEmpty() || prefix.isEmpty()) {

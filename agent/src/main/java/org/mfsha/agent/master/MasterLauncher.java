@@ -307,10 +307,9 @@ public final class MasterLauncher {
      */
     public Inet4Address nodeAddress() {
         Node self = config.cluster().self();
-        return virtualIpConfig
-                .addressInSubnet(self)
-                .filter(_ -> metaloggerPortOnAllAddresses)
-                .orElseGet(self::masterAddress);
+        return metaloggerPortOnAllAddresses
+                ? virtualIpConfig.addressInSubnet(self).orElseGet(self::masterAddress)
+                : self.masterAddress();
     }
 
     /** Returns a client that requests a metadata save from a serving mfsmaster. */

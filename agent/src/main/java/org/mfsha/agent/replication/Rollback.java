@@ -135,11 +135,9 @@ public final class Rollback {
     }
 
     private ActiveMaster requireServing() throws OperationException {
+        Optional<ActiveMaster> master = shared.state.ifServing();
         return RollbackRules.requireServing(
-                shared.state
-                        .ifServing()
-                        .filter(_ -> CoreClient.isServing(cluster.view().get())),
-                cluster.isPaused());
+                CoreClient.isServing(cluster.view().get()) ? master : Optional.empty(), cluster.isPaused());
     }
 
     private String run(Api.Rollback request, ActiveMaster master) throws IOException, InterruptedException {

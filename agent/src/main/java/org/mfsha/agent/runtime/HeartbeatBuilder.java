@@ -80,7 +80,7 @@ final class HeartbeatBuilder {
         boolean inMaintenance =
                 maintenanceReason.isPresent() && current.leading().isEmpty() && role != Role.SUPERSEDED;
         boolean mayTakeOver = kind.get() == NodeKind.CANDIDATE && role != Role.SUPERSEDED;
-        Optional<String> ineligible = ineligibleReason(current).filter(_ -> mayTakeOver);
+        Optional<String> ineligible = mayTakeOver ? ineligibleReason(current) : Optional.empty();
         // Until a new leader's first heartbeat, a standby is eligible although it has yet to catch up.
         boolean settled = current.localStatus().caughtUp() || current.leader().isEmpty();
         boolean hot = mayTakeOver

@@ -199,11 +199,12 @@ final class ProblemCollector {
             ProblemId id = degradation.cause().onNode(isLeader);
             problems.add(id.problem(node.name() + " is degraded: " + degradation.message()));
         }
-        node.notReadyReason()
-                .filter(_ -> node.reachable())
-                .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
-                        node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason))
-                .ifPresent(problems::add);
+        if (node.reachable()) {
+            node.notReadyReason()
+                    .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
+                            node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason))
+                    .ifPresent(problems::add);
+        }
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
             problems.add(new Problem(
                     ProblemId.REPLICATION_LAG,

@@ -132,8 +132,7 @@ final class ConnectionMonitor {
                 .linkProblem()
                 .or(() -> secondary)
                 .or(cluster.network()::isolationReason)
-                .or(() -> recovery.portProblem()
-                        .filter(_ -> health.unresponsiveFor().isZero()));
+                .or(() -> health.unresponsiveFor().isZero() ? recovery.portProblem() : Optional.empty());
         long now = BootClock.nanos();
         isolatedSince = reason.flatMap(_ -> isolatedSince.or(() -> Optional.of(now)));
         Duration lasted = Duration.ofNanos(now - isolatedSince.orElse(now));

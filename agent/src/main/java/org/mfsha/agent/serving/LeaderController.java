@@ -381,7 +381,7 @@ public final class LeaderController {
     public void suspend() {
         virtualIp.stopAnnouncing();
         Optional<CompletableFuture<Void>> suspended =
-                process.filter(_ -> guardArmed).map(GuardedMaster::suspend);
+                process.flatMap(master -> guardArmed ? Optional.of(master.suspend()) : Optional.empty());
         thread.run("record that mfsmaster is suspended", () -> {
             suspended.ifPresent(CompletableFuture::join);
             replica.activeMaster().ifPresent(ActiveMaster::onSuspended);

@@ -21,7 +21,9 @@ final class ReplyGate {
 
     /** Applies a mode that the operator has changed. An error that persists is found again. */
     synchronized void setMode(Mode newMode) {
-        failure = failure.filter(_ -> newMode == Mode.STRICT);
+        if (newMode != Mode.STRICT) {
+            failure = Optional.empty();
+        }
         mode = newMode;
     }
 
@@ -51,13 +53,16 @@ final class ReplyGate {
      * @param held for how long the oldest reply has waited
      */
     Optional<String> problem(Duration held) {
-        return failure.filter(_ -> isStrict())
-                .map(reason ->
-                        "clients are blocked because SYNCHRONOUS is strict and synchronous replication has failed ("
-                                + reason + "): switch over to another node, " + REMEDY)
-                .or(() -> Optional.of(
-                                "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby, "
-                                        + REMEDY)
-                        .filter(_ -> held.compareTo(LONG_WAIT) > 0));
+        Optional<String> reason = failure;
+        if (reason.isPresent() && isStrict()) {
+            return Optional.of(
+                    "clients are blocked because SYNCHRONOUS is strict and synchronous replication has failed ("
+                            + reason.get() + "): switch over to another node, " + REMEDY);
+        }
+        if (held.compareTo(LONG_WAIT) > 0) {
+            return Optional.of(
+                    "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby, " + REMEDY);
+        }
+        return Optional.empty();
     }
 }

@@ -138,7 +138,7 @@ final class SyncController {
     Optional<Long> heldSinceNanos() {
         return syncReplication
                 .map(SyncReplication::heldSinceNanos)
-                .orElse(Optional.of(createdAtNanos).filter(_ -> syncMode == SynchronousStandbys.Mode.STRICT));
+                .orElse(syncMode == SynchronousStandbys.Mode.STRICT ? Optional.of(createdAtNanos) : Optional.empty());
     }
 
     /** Returns the recent mean time that a reply waited for synchronous standbys, or empty if it was not measured. */

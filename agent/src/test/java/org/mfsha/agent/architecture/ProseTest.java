@@ -61,6 +61,21 @@ final class ProseTest {
         assertThat(hits).isEmpty();
     }
 
+    /** A filter that ignores its element is an {@code if} whose condition comes after its result. */
+    @Test
+    void noFilterIgnoresItsElement() throws IOException {
+        Pattern ignoringFilter = Pattern.compile("\\.filter\\(\\s*_\\s*->");
+        List<Path> hits = new ArrayList<>();
+        for (Path file : files(Pattern.compile(".*\\.java"))) {
+            if (ignoringFilter.matcher(Files.readString(ROOT.resolve(file))).find()) {
+                hits.add(file);
+            }
+        }
+        assertThat(hits)
+                .as("files with a filter that should be a plain condition")
+                .isEmpty();
+    }
+
     @Test
     void findsEveryListedWordInsideAnIdentifier() throws IOException {
         Pattern vague = vagueWords();

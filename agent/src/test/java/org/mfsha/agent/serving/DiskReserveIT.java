@@ -108,7 +108,7 @@ final class DiskReserveIT {
     private Optional<String> requestSwitchover(String problem) {
         assertThat(problem).isNotEmpty();
         switchovers += noStandby ? 0 : 1;
-        return Optional.of("no node is ready").filter(_ -> noStandby);
+        return noStandby ? Optional.of("no node is ready") : Optional.empty();
     }
 
     private void fill() {

@@ -73,7 +73,7 @@ final class TakeoverRequestTest {
                 .withRecovery(Optional.of(RecoveryRecord.of(recovery)));
 
         assertThat(new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
-                        .areAllChangesAnswered(epoch -> Optional.of(previous).filter(_ -> epoch == 5)))
+                        .areAllChangesAnswered(epoch -> epoch == 5 ? Optional.of(previous) : Optional.empty()))
                 .isEqualTo(expected);
     }
 

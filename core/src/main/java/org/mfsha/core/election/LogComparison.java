@@ -242,9 +242,8 @@ public final class LogComparison {
     private Verdict withoutLatestEpoch(Position local, List<Holder> holders) {
         Optional<Holder> source = holders.stream()
                 .filter(holder -> holder.position().epoch() == history.epoch())
-                .filter(_ -> history.relationOf(local) instanceof Lineage.Relation.Prefix)
                 .findFirst();
-        if (source.isPresent()) {
+        if (source.isPresent() && history.relationOf(local) instanceof Lineage.Relation.Prefix) {
             return new Verdict.Fetch(source.get().node(), source.get().position());
         }
         if (history.relationOf(local) instanceof Lineage.Relation.DivergesAt(long version)) {

@@ -197,10 +197,12 @@ final class PauseControl extends Role {
      * it. No mfsmaster serves in that epoch.
      */
     private Optional<Long> formerEpoch() {
+        if (state.leadership.isPresent() || state.voter.pause().serial() <= 0) {
+            return Optional.empty();
+        }
         return state.voter
                 .accepted()
                 .last()
-                .filter(_ -> state.leadership.isEmpty() && state.voter.pause().serial() > 0)
                 .filter(last -> last.leader().equals(context.members.self()))
                 .map(EpochRecord::epoch)
                 .filter(epoch -> epoch == state.voter.promised());

@@ -34,8 +34,8 @@ final class Switchover extends Role {
                 LeaderState leadership = state.leadership.orElseThrow();
                 long deadline = now + timing.switchoverNanos();
                 context.updateLeadership(leadership.withStage(new Stage.Draining(target, deadline)));
-                context.emit(
-                        new Action.Drain(leadership.epoch(), Optional.of(target).filter(_ -> request.awaitReplay())));
+                context.emit(new Action.Drain(
+                        leadership.epoch(), request.awaitReplay() ? Optional.of(target) : Optional.empty()));
                 context.reply(true, "switching over to " + target);
             }
         }

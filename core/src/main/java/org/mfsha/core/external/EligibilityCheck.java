@@ -107,8 +107,10 @@ final class EligibilityCheck {
                 .filter(history -> responses.stream().noneMatch(other -> continues(other.accepted(), history)))
                 .distinct()
                 .toList();
+        if (histories.size() <= 1) {
+            return Optional.empty();
+        }
         return histories.stream()
-                .filter(_ -> histories.size() > 1)
                 .max(Comparator.comparingLong((Lineage history) -> length(history, responses))
                         .thenComparingLong(Lineage::epoch));
     }

@@ -86,10 +86,11 @@ public final class ExternalCoordinator implements ElectionStateMachine {
                     Event.SyncStandbysChanged _,
                     Event.HeartbeatReceived _,
                     Event.FailbackConfigured _ -> {}
-            case Event.Received(NodeId from, Message message) ->
-                ExternalMessage.of(message)
-                        .filter(_ -> context.members.isPeer(from))
-                        .ifPresent(external -> receive(context, from, external));
+            case Event.Received(NodeId from, Message message) -> {
+                if (context.members.isPeer(from)) {
+                    ExternalMessage.of(message).ifPresent(external -> receive(context, from, external));
+                }
+            }
             case Event.ColdStarted(long waitNanos) -> context.state.coldStart = new ColdStart(waitNanos);
             case Event.LocalStatusChanged(var status) -> context.leader.onLocalStatus(status);
             case Event.TailFetched(var status) -> {

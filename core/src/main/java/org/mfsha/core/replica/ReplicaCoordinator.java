@@ -139,7 +139,7 @@ public final class ReplicaCoordinator {
             case LocalData.Log(Lineage lineage, long nextVersion, long metadataId, boolean replicating) -> {
                 var log = new LocalData.Standby(new Position(lineage.epoch(), nextVersion), metadataId, replicating);
                 Step step = followLeader(leader, log, inputs);
-                yield Optional.of(step).filter(_ -> !(step instanceof Step.NoChange));
+                yield step instanceof Step.NoChange ? Optional.empty() : Optional.of(step);
             }
             case LocalData.None _, LocalData.Files _ when preparing.isPresent() -> Optional.of(new Step.NoChange());
             case LocalData.None _ -> prepareDownload(leader, 0, Optional.empty(), inputs);

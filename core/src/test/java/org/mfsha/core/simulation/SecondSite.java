@@ -118,10 +118,12 @@ final class SecondSite extends InternalElection {
                 () -> oldSite.stream().allMatch(node -> node.voterState().isSuperseded()));
         // The fence must outlast the link and a power failure.
         oldSite.forEach(node -> cut(node.id()));
-        oldSite.stream().filter(_ -> random.chance(0.5)).forEach(node -> {
-            node.crashHost(world.randomClock());
-            node.start();
-        });
+        for (SimNode node : oldSite) {
+            if (random.chance(0.5)) {
+                node.crashHost(world.randomClock());
+                node.start();
+            }
+        }
         world.runFor(4 * world.settings().timing().electionTimeoutNanos());
         if (oldSite.stream().anyMatch(node -> node.service().isRunning())) {
             throw new Violation("S12: a fenced node of the old site serves");

@@ -1,5 +1,7 @@
 package org.mfsha.core.simulation;
 
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Random;
 
@@ -14,6 +16,17 @@ final class SeededRandom {
 
     boolean chance(double probability) {
         return random.nextDouble() < probability;
+    }
+
+    /** Returns each element with the given probability, in the order of the collection. */
+    <T> List<T> subset(Collection<T> elements, double probability) {
+        List<T> chosen = new ArrayList<>();
+        for (T element : elements) {
+            if (chance(probability)) {
+                chosen.add(element);
+            }
+        }
+        return chosen;
     }
 
     /** Returns a random duration in nanoseconds between two bounds given in milliseconds. */

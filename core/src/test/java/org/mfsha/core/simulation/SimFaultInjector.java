@@ -136,8 +136,7 @@ final class SimFaultInjector {
     /** Cuts the power of all hosts or of a random subset. Each host restarts after its own random delay. */
     private boolean cutPower() {
         double probability = random.oneOf(List.of(1.0, 0.6));
-        List<SimNode> affected =
-                world.nodes().stream().filter(_ -> random.chance(probability)).toList();
+        List<SimNode> affected = random.subset(world.nodes(), probability);
         boolean applied = affected.stream().filter(this::crashHost).count() > 1;
         affected.forEach(host -> restart(host, random.chance(0.3) ? random.millis(1, 100) : random.millis(100, 8000)));
         return applied;

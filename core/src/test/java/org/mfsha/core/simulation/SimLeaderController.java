@@ -253,7 +253,7 @@ final class SimLeaderController {
         finishStop();
         // Since the election, the standby may have stopped being hot, or its replica may have been replaced.
         Optional<SimReplica> usableReplica =
-                runtime.replica().filter(_ -> runtime.isHot() && runtime.hasDataFor(lineage));
+                runtime.isHot() && runtime.hasDataFor(lineage) ? runtime.replica() : Optional.empty();
         boolean succeeds =
                 usableReplica.isPresent() && !(world.isEnabled(Fault.MASTER_FAILS_TO_START) && random.chance(0.3));
         runtime.replication().stopFollowing();
@@ -319,10 +319,12 @@ final class SimLeaderController {
     /** Removes the epoch and the takeover entries of a takeover that served no clients. */
     private void rollBack(Lineage lineage) {
         world.invariants().onEpochFailed(lineage.epoch());
-        runtime.replica().filter(_ -> starting.isPresent()).ifPresent(data -> {
-            data.log().truncate((int) lineage.firstVersionOf(lineage.epoch()) - 1);
-            data.setLineage(lineage.beforeLatestLog());
-        });
+        if (starting.isPresent()) {
+            runtime.replica().ifPresent(data -> {
+                data.log().truncate((int) lineage.firstVersionOf(lineage.epoch()) - 1);
+                data.setLineage(lineage.beforeLatestLog());
+            });
+        }
         starting = Optional.empty();
     }
 
@@ -333,7 +335,10 @@ final class SimLeaderController {
      * first, and does not bump the epoch of an mfsmaster that is not serving.
      */
     private void bumpEpochIfServing() {
-        pendingEpochBump.filter(_ -> service.isListening()).ifPresent(lineage -> {
+        if (!service.isListening()) {
+            return;
+        }
+        pendingEpochBump.ifPresent(lineage -> {
             pendingEpochBump = Optional.empty();
             service.bumpEpoch(lineage.epoch());
             runtime.replica().ifPresent(data -> data.setLineage(lineage));

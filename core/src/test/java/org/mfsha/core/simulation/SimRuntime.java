@@ -92,11 +92,15 @@ final class SimRuntime {
 
     private boolean mayServe() {
         List<Condition> conditions = new ArrayList<>();
-        Reason.MAINTENANCE.addTo(conditions, Optional.of("").filter(_ -> node.isInMaintenance()));
-        Reason.CLOCK_WRONG.addTo(
-                conditions, Optional.of("").filter(_ -> world.wallClocks().excludes(node)));
-        Reason.DEGRADED.addTo(
-                conditions, Optional.of("").filter(_ -> world.wallClocks().degrades(node)));
+        if (node.isInMaintenance()) {
+            Reason.MAINTENANCE.addTo(conditions, Optional.of(""));
+        }
+        if (world.wallClocks().excludes(node)) {
+            Reason.CLOCK_WRONG.addTo(conditions, Optional.of(""));
+        }
+        if (world.wallClocks().degrades(node)) {
+            Reason.DEGRADED.addTo(conditions, Optional.of(""));
+        }
         if (conditions.isEmpty() || world.mutation().ignoresExclusion()) {
             return isHot();
         }

@@ -199,7 +199,7 @@ record SimSettings(
         var faults = EnumSet.noneOf(Fault.class);
         faults.addAll(base.faults());
         faults.removeAll(INTERNAL_ONLY_FAULTS);
-        FAILOVER_MANAGER_FAULTS.stream().filter(_ -> random.chance(0.3)).forEach(faults::add);
+        faults.addAll(random.subset(FAILOVER_MANAGER_FAULTS, 0.3));
         if (random.chance(0.3)) {
             faults.add(Fault.MASTER_HANGS);
         }
@@ -226,8 +226,8 @@ record SimSettings(
         var newFaults = EnumSet.noneOf(Fault.class);
         newFaults.addAll(faults);
         if (random.chance(0.4)) {
-            PAUSE_FAULTS.stream().filter(_ -> random.chance(0.8)).forEach(newFaults::add);
-            COMBINED_WITH_PAUSE.stream().filter(_ -> random.chance(0.5)).forEach(newFaults::add);
+            newFaults.addAll(random.subset(PAUSE_FAULTS, 0.8));
+            newFaults.addAll(random.subset(COMBINED_WITH_PAUSE, 0.5));
         }
         return withFaults(newFaults, meanFaultIntervalMillis);
     }
@@ -242,9 +242,7 @@ record SimSettings(
         }
         if (random.chance(probability)) {
             newFaults.add(Fault.FORCED_FAILOVER);
-            COMBINED_WITH_FORCED_FAILOVER.stream()
-                    .filter(_ -> random.chance(0.7))
-                    .forEach(newFaults::add);
+            newFaults.addAll(random.subset(COMBINED_WITH_FORCED_FAILOVER, 0.7));
         }
         return newFaults.equals(faults) ? this : withFaults(newFaults, meanFaultIntervalMillis);
     }
@@ -256,7 +254,7 @@ record SimSettings(
         }
         var newFaults = EnumSet.of(Fault.POWER_CUT);
         newFaults.addAll(faults);
-        COMBINED_WITH_POWER_CUT.stream().filter(_ -> random.chance(0.6)).forEach(newFaults::add);
+        newFaults.addAll(random.subset(COMBINED_WITH_POWER_CUT, 0.6));
         return withFaults(newFaults, Math.max(longFaultIntervalMillis(random), meanFaultIntervalMillis));
     }
 
@@ -286,8 +284,8 @@ record SimSettings(
     SimSettings withRandomMembershipChanges(SeededRandom random) {
         var newFaults = EnumSet.of(Fault.MEMBERSHIP_CHANGE);
         double probability = random.oneOf(List.of(0.2, 1.0));
-        faults.stream().filter(_ -> random.chance(probability)).forEach(newFaults::add);
-        COMBINED_WITH_MEMBERSHIP_CHANGE.stream().filter(_ -> random.chance(0.5)).forEach(newFaults::add);
+        newFaults.addAll(random.subset(faults, probability));
+        newFaults.addAll(random.subset(COMBINED_WITH_MEMBERSHIP_CHANGE, 0.5));
         newFaults.removeAll(List.of(Fault.WIPED_DISK, Fault.FORCED_FAILOVER));
         return withFaults(newFaults, meanFaultIntervalMillis);
     }

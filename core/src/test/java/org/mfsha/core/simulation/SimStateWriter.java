@@ -52,7 +52,9 @@ final class SimStateWriter {
     void interrupt() {
         writing = false;
         // An interrupted write leaves either the old or the new voter state.
-        inFlight.filter(_ -> random.chance(0.5)).ifPresent(disk::write);
+        if (inFlight.isPresent() && random.chance(0.5)) {
+            disk.write(inFlight.get());
+        }
         inFlight = Optional.empty();
     }
 

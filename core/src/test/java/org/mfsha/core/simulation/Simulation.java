@@ -341,8 +341,10 @@ final class Simulation {
         List<SimNode> serving = nodes.values().stream()
                 .filter(node -> node.service().isReachable())
                 .toList();
+        if (serving.size() != 1) {
+            return Optional.empty();
+        }
         return serving.stream()
-                .filter(_ -> serving.size() == 1)
                 .filter(node -> node.view()
                         .filter(view -> view.leading().equals(Optional.of(LeaderStage.SERVING)))
                         .isPresent())

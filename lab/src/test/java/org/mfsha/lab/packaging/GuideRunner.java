@@ -124,13 +124,16 @@ final class GuideRunner {
         while (true) {
             Commands.Result result = hosts.machine(host)
                     .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
-            Optional<String> failure = step.firstMissingLine(result.output())
-                    .map(line -> "expected output is missing: " + line)
-                    .or(() -> Optional.of("the setup reports a finding")
-                            .filter(_ -> command.matches(".*mfsha (init|join).*"))
-                            .filter(_ -> result.output().matches("(?s).*\n(WARNING|CRITICAL) .*")))
-                    .or(() -> Optional.of("the command failed")
-                            .filter(_ -> step.expectedOutput().isEmpty() && result.exit() != 0));
+            Optional<String> failure =
+                    step.firstMissingLine(result.output()).map(line -> "expected output is missing: " + line);
+            if (failure.isEmpty()
+                    && command.matches(".*mfsha (init|join).*")
+                    && result.output().matches("(?s).*\n(WARNING|CRITICAL) .*")) {
+                failure = Optional.of("the setup reports a finding");
+            }
+            if (failure.isEmpty() && step.expectedOutput().isEmpty() && result.exit() != 0) {
+                failure = Optional.of("the command failed");
+            }
             if (failure.isEmpty() || !isReadOnly(step) || System.nanoTime() > deadline) {
                 return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
                         + "\n" + reason + "\n" + result.output());

@@ -224,8 +224,10 @@ public final class DeletionCheck {
      * chunk jobs start, because a reset would interrupt their deletions too.
      */
     public Optional<String> nextToReconnect(Collection<Deletion> inherited, long now) {
-        Optional<String> source =
-                unreachableSource(inherited).filter(_ -> listIsComplete && !jobsStarted && now - reconnectAt >= 0);
+        if (!listIsComplete || jobsStarted || now - reconnectAt < 0) {
+            return Optional.empty();
+        }
+        Optional<String> source = unreachableSource(inherited);
         if (source.isPresent()) {
             reconnected.add(source.get());
             reconnectAt = now + RECONNECTION_INTERVAL;

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -50,9 +51,12 @@ final class ResentCreates {
     /** Returns the reply for the client. */
     Packet finish(Request create, Packet lookupReply) {
         long inode = requireNonNull(expectedInodes.remove(create));
-        return Messages.createdFrom(lookupReply, inode)
-                .filter(_ -> resolved.add(inode)) // One execution answers one request.
-                .orElseGet(() -> Messages.error(Messages.CREATE, create.id, Messages.EEXIST));
+        Optional<Packet> created = Messages.createdFrom(lookupReply, inode);
+        // The previous leader created the file once, so only one of the requests for it may succeed.
+        if (created.isPresent() && resolved.add(inode)) {
+            return created.get();
+        }
+        return Messages.error(Messages.CREATE, create.id, Messages.EEXIST);
     }
 
     void remove(Request request) {

@@ -293,8 +293,9 @@ final class Ledger {
                 : append.sleepsUncounted || append.missed) {
             return Optional.of("its write had failed repeatedly");
         }
-        return Optional.of("its stalled write lost its lock before the last takeover")
-                .filter(_ -> hasLostLock(append));
+        return hasLostLock(append)
+                ? Optional.of("its stalled write lost its lock before the last takeover")
+                : Optional.empty();
     }
 
     private boolean hasLostLock(Change change) {

@@ -184,9 +184,10 @@ final class OpenFile {
     private void readFrom(Location location, int cell, LongConsumer result, Runnable failure) {
         Chunkserver server =
                 location.servers().get(events.below(location.servers().size()));
-        Optional<Long> value = server.open(location.chunkId(), location.version())
-                .filter(_ -> !server.isSilent())
-                .map(copy -> copy.cells.getOrDefault(cell % cellsPerChunk, 0L));
+        var opened = server.open(location.chunkId(), location.version());
+        Optional<Long> value = server.isSilent()
+                ? Optional.empty()
+                : opened.map(copy -> copy.cells.getOrDefault(cell % cellsPerChunk, 0L));
         mount.after(
                 server.isSilent() ? 5 * SECOND : simulation.latency(),
                 () -> value.ifPresentOrElse(result::accept, failure));

@@ -88,7 +88,7 @@ public final class HostChecks {
             tryCheck("ports", this::ports);
         }
         // The virtual IP of a remote standby is not in use, and need not be that of the leader.
-        Optional<VirtualIpConfig> inUse = config.virtualIp().filter(_ -> self.kind() != NodeKind.REMOTE);
+        Optional<VirtualIpConfig> inUse = self.kind() == NodeKind.REMOTE ? Optional.empty() : config.virtualIp();
         Optional<Inet4Address> virtualIp = inUse.map(VirtualIpConfig::address);
         if (UnitsCheck.instanceName(config.source().file()).isEmpty()) {
             virtualIp.ifPresent(address -> checks.add(

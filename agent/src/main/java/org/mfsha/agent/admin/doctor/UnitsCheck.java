@@ -65,7 +65,7 @@ public record UnitsCheck(
                 || Files.exists(root.resolve("usr/lib/systemd/system").resolve(AGENT_UNIT));
         String unit = unitOf(configuration);
         return new UnitsCheck(
-                Optional.of(master).filter(_ -> enabled && !conditional),
+                enabled && !conditional ? Optional.of(master) : Optional.empty(),
                 enabled && conditional && instanceName(configuration).isEmpty() && !dataPath.equals(DEFAULT_DATA_PATH),
                 unit,
                 installed,

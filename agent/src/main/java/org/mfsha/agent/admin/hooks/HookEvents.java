@@ -81,8 +81,8 @@ final class HookEvents {
      * @param now the monotonic time in nanoseconds
      */
     void observe(boolean hotStandby, Optional<Boolean> synchronous, long now) {
-        redundancy.update(Optional.of(hotStandby).filter(_ -> isStarted()), now);
-        synchronousReplication.update(synchronous.filter(_ -> isStarted()), now);
+        redundancy.update(isStarted() ? Optional.of(hotStandby) : Optional.empty(), now);
+        synchronousReplication.update(isStarted() ? synchronous : Optional.empty(), now);
     }
 
     /**
@@ -152,11 +152,8 @@ final class HookEvents {
 
     /** Returns the next pending event, if any, and marks it as delivered. */
     Optional<HookEvent> poll() {
-        return Optional.of(service)
-                .filter(_ -> hasPendingServiceEvent())
-                .flatMap(Topic::poll)
-                .or(redundancy.topic::poll)
-                .or(synchronousReplication.topic::poll);
+        Optional<HookEvent> serviceEvent = hasPendingServiceEvent() ? service.poll() : Optional.empty();
+        return serviceEvent.or(redundancy.topic::poll).or(synchronousReplication.topic::poll);
     }
 
     /** Returns whether the event is still the latest state of its topic, and that topic still applies to this node. */

@@ -187,7 +187,7 @@ public final class HookService implements AutoCloseable {
      */
     private Optional<CompletableFuture<Void>> servingEndedIfKnown() {
         synchronized (events) {
-            return Optional.of(servingEnded).filter(_ -> events.isServingStateKnown());
+            return events.isServingStateKnown() ? Optional.of(servingEnded) : Optional.empty();
         }
     }
 

@@ -125,14 +125,13 @@ final class ClusterMetrics {
                     "mfsha_peer_replication_lag_entries",
                     "Number of changelog entries by which the peer is behind the "
                             + "leader, based on a report that is up to 0.5 s old.",
-                    ofPeers(peer ->
-                            peer.lagEntries().filter(_ -> peer.reachable()).map(Long::doubleValue))),
+                    ofPeers(peer -> peer.reachable() ? peer.lagEntries().map(Long::doubleValue) : Optional.empty())),
             gauges(
                     "mfsha_peer_clock_offset_seconds",
                     "Offset of the peer's wall clock from this node's. Positive if the peer's clock is ahead.",
-                    ofPeers(peer -> peer.clockOffsetMillis()
-                            .filter(_ -> peer.reachable())
-                            .map(millis -> millis / Metrics.MILLIS_PER_SECOND))));
+                    ofPeers(peer -> peer.reachable()
+                            ? peer.clockOffsetMillis().map(millis -> millis / Metrics.MILLIS_PER_SECOND)
+                            : Optional.empty())));
 
     private ClusterMetrics() {}
 

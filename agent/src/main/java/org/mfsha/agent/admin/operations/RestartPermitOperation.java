@@ -80,7 +80,8 @@ public final class RestartPermitOperation implements RoutedOperation<Api.Restart
                     current -> current.leader().isPresent()
                             && current.campaignStage().isEmpty(),
                     ELECTION_TIMEOUT);
-            return view.get().leader().filter(_ -> view.get().pause().isEmpty());
+            Optional<NodeId> leader = view.get().leader();
+            return view.get().pause().isEmpty() ? leader : Optional.empty();
         } catch (InterruptedException e) {
             throw CoreClient.interrupted();
         }

@@ -121,11 +121,11 @@ final class LeaderProbe {
             dueNanos = BootClock.nanos();
             forgetResult();
         }
-        Optional<PeerStatus> status = leader.filter(_ -> view.leading().isEmpty()
-                        && config.cluster().self().kind().votes())
-                .flatMap(cluster.peers()::of)
-                .map(LastSeen::status)
-                .filter(last -> last.role() == Role.LEADER);
+        boolean isFollowingVoter =
+                view.leading().isEmpty() && config.cluster().self().kind().votes();
+        Optional<PeerStatus> status = isFollowingVoter
+                ? leader.flatMap(cluster.peers()::of).map(LastSeen::status).filter(last -> last.role() == Role.LEADER)
+                : Optional.empty();
         try {
             if (status.isEmpty()) {
                 forgetResult();

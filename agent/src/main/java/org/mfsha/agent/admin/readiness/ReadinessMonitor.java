@@ -189,7 +189,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                     .ifPresent(found::add);
         }
         ReadinessRules.configWarning(self(), state.warnings()).ifPresent(found::add);
-        Optional<String> leader = otherLeader().filter(_ -> sync.isPresent());
+        Optional<String> leader = sync.isPresent() ? otherLeader() : Optional.empty();
         ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster()))
                 .ifPresent(found::add);
         // The comparison outlasts that leader, because a difference affects clients only after the takeover.
@@ -238,9 +238,10 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Returns the results that may keep this candidate from taking over. Does not block. */
     public List<Condition> conditions() {
         List<Condition> found = new ArrayList<>();
-        Reason.CONFIG_OUTDATED.addTo(
-                found,
-                cluster.outdatedConfigReason().filter(_ -> !cluster.health().isAdoptingConfig()));
+        Optional<String> outdated = cluster.outdatedConfigReason();
+        if (outdated.isPresent() && !cluster.health().isAdoptingConfig()) {
+            Reason.CONFIG_OUTDATED.addTo(found, outdated);
+        }
         Reason.CLOCK_WRONG.addTo(found, cluster.unsafeClockReason());
         Reason.DEGRADED.addTo(found, deferToHealthyStandby());
         return found;

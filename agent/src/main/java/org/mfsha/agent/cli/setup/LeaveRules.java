@@ -50,8 +50,10 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
         if ((!master && (force || !skipped.isEmpty())) || (metadata.isPresent() && !force)) {
             return Optional.of("--force and --skip-entry require --master, and --metadata requires --force");
         }
-        return Optional.of("--skip-entry has no effect with --metadata: pass it to `mfsha restore`")
-                .filter(_ -> metadata.isPresent() && !skipped.isEmpty());
+        if (metadata.isPresent() && !skipped.isEmpty()) {
+            return Optional.of("--skip-entry has no effect with --metadata: pass it to `mfsha restore`");
+        }
+        return Optional.empty();
     }
 
     /**

@@ -41,8 +41,10 @@ public final class MetadataImport {
         if (!config.cluster().self().kind().hasReplica()) {
             throw new IOException("a witness cannot import metadata: run this command on a candidate");
         }
+        if (!permit.isOutdated()) {
+            return Optional.empty();
+        }
         return Optional.of("The metadata in " + permit.installation() + " is OUTDATED: a cluster has served since it"
-                        + " was written. If you import it, all changes of that cluster are LOST.")
-                .filter(_ -> permit.isOutdated());
+                + " was written. If you import it, all changes of that cluster are LOST.");
     }
 }

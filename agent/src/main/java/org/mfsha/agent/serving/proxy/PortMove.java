@@ -58,7 +58,8 @@ final class PortMove {
 
     /** Returns why new clients have been unable to connect for several seconds. */
     Optional<String> problem() {
-        return problem.filter(_ -> portFree.getCount() == 0);
+        Optional<String> current = problem;
+        return portFree.getCount() == 0 ? current : Optional.empty();
     }
 
     /** Completes the phrase "waiting for ..." while the move or its preparation keeps failing. */

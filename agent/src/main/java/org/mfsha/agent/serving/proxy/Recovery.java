@@ -428,11 +428,12 @@ public final class Recovery implements AutoCloseable {
                 counters.resolvedCreates(),
                 proxyFailure,
                 Optional.of(appendOutcome()),
-                current.monitor()
-                        .waitingFor()
-                        .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
-                        .or(current.move()::waitingFor)
-                        .filter(_ -> total.isEmpty()),
+                total.isPresent()
+                        ? Optional.empty()
+                        : current.monitor()
+                                .waitingFor()
+                                .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
+                                .or(current.move()::waitingFor),
                 pacing.turn().isPresent(),
                 current.loop().map(ProxyLoop::resends).flatMap(Recovery::resendOutcome));
     }

@@ -72,7 +72,8 @@ final class RegistrationMonitor {
 
     /** Returns the event for which registration waits; empty once it has settled. */
     Optional<String> waitingFor() {
-        return waitingFor.filter(_ -> !progress.settled());
+        Optional<String> event = waitingFor;
+        return progress.settled() ? Optional.empty() : event;
     }
 
     /** Returns how long registration took, or empty while it is in progress. */

@@ -32,7 +32,7 @@ final class FakeHostNetworks {
                 hostName -> Optional.ofNullable(HOST_ADDRESSES.get(hostName))
                         .or(() -> Optional.of(hostName).filter(text -> text.matches("[0-9.]+")))
                         .map(Inet4Address::ofLiteral),
-                (address, _) -> Optional.of("02:00:00:00:00:07").filter(_ -> address.equals(ADDRESS_IN_USE)));
+                (address, _) -> address.equals(ADDRESS_IN_USE) ? Optional.of("02:00:00:00:00:07") : Optional.empty());
     }
 
     private record StubHost(List<AssignedAddress> addresses) implements Host {

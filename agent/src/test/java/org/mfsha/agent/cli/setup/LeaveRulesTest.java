@@ -74,7 +74,7 @@ final class LeaveRulesTest {
             """)
     void keepsTheNewestMetadataInService(
             String options, String leader, boolean lastLeader, boolean served, String expected) {
-        Optional<Status> status = Optional.of(status(leader)).filter(_ -> !leader.equals("stopped"));
+        Optional<Status> status = leader.equals("stopped") ? Optional.empty() : Optional.of(status(leader));
 
         assertThat(verdict(rules(options), status, lastLeader, served)).contains(expected);
     }
