@@ -143,8 +143,9 @@ final class Campaign extends Role {
 
     /**
      * Starts a campaign for the next epoch with a pre-vote. A pre-vote does not use up its epoch, so a node that keeps
-     * failing proposes the same one again. Late replies to an earlier attempt can only start a vote or abort the
-     * campaign, because {@link #requestVotes} discards the promises of the pre-vote.
+     * failing proposes the same one again. A late reply to an earlier attempt may then be taken for a reply to this
+     * one. That is safe: it can only start the real vote or abort the campaign, and {@link #requestVotes} discards all
+     * replies to the pre-vote.
      */
     private void startPreVote() {
         long epoch = Math.max(state.highestSeen, state.voter.promised()) + 1;

@@ -285,7 +285,10 @@ final class CatchUpStage extends Role {
                         .orElse(verdict);
     }
 
-    /** A report without data does not count, because a newly started agent may not have read its disk yet. */
+    /**
+     * Returns the other candidates that may be in the in-sync set and have not reported any data. A node that reports
+     * no data counts as silent, because a newly started agent may not have read its disk yet.
+     */
     private List<NodeId> silentInSyncNodes(CampaignState campaign) {
         return otherCandidates(campaign).stream()
                 .filter(campaign.inSync()::mayContain)
@@ -302,10 +305,14 @@ final class CatchUpStage extends Role {
     }
 
     /**
-     * Returns whether to stop waiting for the entries that a node announced in its resignation. A node that does not
-     * reply is not waited for any longer. A node that replies, even if only to deny its vote, is alive and may still be
-     * reading its disk. It gets {@link org.mfsha.core.Timing#graceNanos} from the first failed fetch, across any
-     * number of campaigns. Only the operator can abandon the entries that the node reports <em>now</em>.
+     * Returns whether to stop waiting for the entries that a node announced when it resigned as the leader.
+     *
+     * <p>The campaign does not wait for a node that does not reply. A node that replies, even if only to deny its vote,
+     * is alive and may still be reading its disk. It gets {@link org.mfsha.core.Timing#graceNanos} from the first
+     * failed fetch, across any number of campaigns.
+     *
+     * <p>This applies only to the announcement. If the node still reports the entries in its replies, only the operator
+     * can give them up.
      */
     private boolean isLostHolder(CampaignState campaign, NodeId holder) {
         boolean unreachable =
@@ -401,7 +408,9 @@ final class CatchUpStage extends Role {
         catchingUpCampaign().ifPresent(campaign -> {
             var catchUp = (CatchUp) campaign.stage();
             if (catchUp.fetching().map(Fetch::from).equals(Optional.of(from))) {
-                if (!campaign.isFirstElection()) { // Otherwise the other node starts the cluster when it has loaded.
+                // No failover is offered in the first election, because the other node starts the cluster itself once
+                // it has loaded its metadata.
+                if (!campaign.isFirstElection()) {
                     offerFailover(catchUp.fetching().orElseThrow());
                 }
                 long retryAt = now + timing.retryNanos();

@@ -7,9 +7,9 @@ import java.util.stream.Collectors;
 import org.mfsha.core.NodeId;
 
 /**
- * The limited time for which a node waits for other candidates after its host has lost power or crashed. Every host
- * that went down has lost a different number of unsynced entries, so the first one to boot need not have the longest
- * log. Immutable.
+ * The limited time for which a node waits for other candidates after its host has lost power or crashed. Each host that
+ * went down may have lost a different number of entries that were not fsynced, so the first one to boot need not have
+ * the longest log. Immutable.
  *
  * @param waitNanos the duration of the wait; 0 if the node does not wait
  * @param since the time at which the node could first have taken over, and empty until then

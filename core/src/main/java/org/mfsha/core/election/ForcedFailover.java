@@ -29,7 +29,8 @@ final class ForcedFailover extends Role {
         state.campaign = Optional.empty();
         Optional<Action.TruncateLog> truncation = state.backoff.ineligible().flatMap(Ineligible::truncation);
         if (truncation.isPresent()) {
-            // The standby is not hot until it has been rebuilt, which may take longer than an accepted loss lasts.
+            // The acceptance of the loss is not stored, because it could expire before the standby has been rebuilt.
+            // The command sends a second request afterwards.
             state.backoff = state.backoff.withIneligible(Optional.empty()).backoffUntil(now + electionTimeout());
             context.log("the operator accepted the loss of diverged entries: " + request.loss());
             context.emit(truncation.get());

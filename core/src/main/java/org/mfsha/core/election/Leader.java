@@ -340,7 +340,10 @@ final class Leader extends Role {
                         leadership.withPauseState(leadership.pauseState().ignoringHang(Optional.empty()))));
     }
 
-    /** Salvages an mfsmaster that has exited during a pause. One that still hangs is reported again. */
+    /**
+     * Handles a failure of mfsmaster that occurred during a pause, now that the pause has ended. If mfsmaster has
+     * exited, its last entries are salvaged. A hang needs no action here, because it is reported again while it lasts.
+     */
     void runDeferredActions() {
         if (state.leadership.orElseThrow().stage() instanceof Stage.Down) {
             salvage();

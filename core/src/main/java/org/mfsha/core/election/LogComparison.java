@@ -117,7 +117,11 @@ public final class LogComparison {
         return verdict(lostHolders, List.of());
     }
 
-    /** @param ignored nodes whose entries the operator has given up, although they report them */
+    /**
+     * Compares this node's log with those of the other nodes, and decides whether it may become the leader.
+     *
+     * @param ignored nodes whose entries the operator has given up, although they report them
+     */
     Verdict verdict(List<NodeId> lostHolders, List<NodeId> ignored) {
         Optional<NodeId> mismatchedNode = findMetadataIdMismatch();
         if (mismatchedNode.isPresent()) {
@@ -168,7 +172,10 @@ public final class LogComparison {
                 : Optional.empty();
     }
 
-    /** Names the in-sync nodes that may still have the missing entries. A node that has replied does not. */
+    /**
+     * Returns the advice for the operator, which names the in-sync nodes to bring back. Nodes that have voted are left
+     * out, because their replies show that they do not have the missing entries.
+     */
     private String remedy(InSyncSet inSync) {
         List<String> absent = inSync.nodes().stream()
                 .filter(node -> !promises.containsKey(node))

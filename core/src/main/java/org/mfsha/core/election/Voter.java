@@ -36,7 +36,9 @@ final class Voter extends Role {
     // ---------------------------------------------------------------- votes and leases
 
     void onPropose(NodeId from, Propose propose) {
-        if (!propose.preVote()) { // Otherwise two nodes without a quorum would outbid each other indefinitely.
+        // The epoch of a pre-vote is not recorded. Otherwise two nodes without a quorum would keep raising each other's
+        // epochs.
+        if (!propose.preVote()) {
             context.observeEpoch(propose.epoch());
         }
         context.send(from, replyTo(from, propose));
@@ -67,8 +69,9 @@ final class Voter extends Role {
     }
 
     /**
-     * Drops this node's campaign and backs off, so that another node's campaign for a higher epoch can finish. A node
-     * whose removal this one has accepted gives up when it reads the promise, and would only keep this one waiting.
+     * Drops this node's campaign and backs off, so that another node's campaign for a higher epoch can finish. It does
+     * not back off for a node that has been removed from the cluster. That node learns of its removal from the promise
+     * and ends its campaign, so waiting would only delay the election.
      */
     private void yieldTo(NodeId from, long epoch) {
         state.campaign = state.campaign.filter(campaign -> campaign.epoch() > epoch);

@@ -55,7 +55,8 @@ public sealed interface Event {
     record MasterFailed(long epoch, String reason) implements Event {}
 
     /**
-     * The serving mfsmaster is not responding, and {@code StepDownPolicy} has given it up, or the cluster is paused.
+     * The serving mfsmaster is not responding. The runtime sends this once {@code StepDownPolicy} has decided to kill
+     * it, or without such a decision if the cluster is paused.
      */
     record MasterHangs(long epoch, String reason) implements Event {}
 

@@ -12,8 +12,8 @@ import org.mfsha.core.history.RollbackVersion;
  * leader that has not served yet cannot cause a replica to be discarded. A node without a leader keeps its data. Not
  * thread-safe.
  *
- * <p>Storing the log does not depend on a standby: a node replicates, and therefore acknowledges, as soon as it has
- * files from which it could rebuild the leader's metadata, while an mfsmaster is still loading them.
+ * <p>A node does not need a loaded standby to store the leader's entries. It replicates and acknowledges them as soon
+ * as it has files from which it could rebuild the leader's metadata, even while mfsmaster is still loading these files.
  */
 public final class ReplicaCoordinator {
     /** How long to wait for a leader to serve before it is assumed to have failed. Longer than a takeover. */
@@ -27,16 +27,19 @@ public final class ReplicaCoordinator {
     /** What is known about the local files. */
     private enum FileCondition {
         USABLE,
-        /** The leader's log does not continue them. */
+        /** The leader cannot provide the entries that follow the last one in the files. */
         OUTDATED,
-        /** They could not be loaded or written, so they are no second copy. */
+        /** The files could not be loaded or written, so they do not count as a second copy of the metadata. */
         SUSPECT
     }
 
     private FileCondition condition = FileCondition.USABLE;
     private Optional<Step.Source> preparing = Optional.empty();
 
-    /** Limits the unloaded downloads on the disk to one. */
+    /**
+     * Whether a download from the leader has not been loaded yet. No further download starts meanwhile, so that
+     * unloaded downloads cannot fill the disk.
+     */
     private boolean downloaded;
 
     private Optional<KnownLeader> replicatingFrom = Optional.empty();
@@ -62,8 +65,9 @@ public final class ReplicaCoordinator {
     }
 
     /**
-     * Like {@link #onBuildFailed}, if mfsmaster was killed from outside, is too old for the files, or has rejected an
-     * entry that the operator could skip. The local files remain a second copy.
+     * Records that a build has failed although its files are intact: another process has killed mfsmaster, mfsmaster is
+     * too old, or it has rejected an entry that the operator could skip. Unlike after {@link #onBuildFailed}, the local
+     * files still count as a second copy of the metadata.
      */
     public void onBuildKilled() {
         preferLocalFiles = !preferLocalFiles;
@@ -75,7 +79,7 @@ public final class ReplicaCoordinator {
      * Records that the standby has exited or could not continue. The cause is probably in its files, so the next
      * replica is built from the leader.
      *
-     * @param filesFailed whether the files are no second copy any more, as after a failure of the disk
+     * @param filesFailed whether the files no longer count as a second copy, for example after a failure of the disk
      */
     public void onStandbyFailed(boolean filesFailed) {
         condition = filesFailed ? FileCondition.SUSPECT : condition;
@@ -177,12 +181,13 @@ public final class ReplicaCoordinator {
             case LocalData.None _ -> buildFromOtherSource(leader, Optional.empty(), inputs);
             case LocalData.Files files when leader.isPresent() -> buildForLeader(leader.get(), files, inputs, now);
             case LocalData.Files files -> buildWithoutLeader(files, inputs);
-            // The build ends at the current position, which is not known to have diverged.
+            // The build needs no upper limit on the version, because no entry of this log is known to have diverged.
             case LocalData.Log _ ->
                 leader.isEmpty() || usesLocalFiles(now)
                         ? new Step.BuildReplica(Step.Source.LOCAL_FILES, Optional.empty())
                         : buildFromOtherSource(leader, Optional.empty(), inputs);
-            // This standby is of no use in an election, and a download would need a leader.
+            // The standby's mfsmaster is too old to take over. Its files are kept for the newer mfsmaster, because
+            // there may be no leader to download from.
             case LocalData.Standby _
             when inputs.needsInstalledMaster() -> new Step.Discard("a newer mfsmaster was installed", true);
             case LocalData.Standby standby when leader.isPresent() -> followLeader(leader.get(), standby, inputs);
@@ -296,7 +301,10 @@ public final class ReplicaCoordinator {
                 : buildFromOtherSource(Optional.of(leader), lost, inputs);
     }
 
-    /** Falls back to valid local files if the leader fails before it can provide a replica. */
+    /**
+     * Returns whether to build the replica from the local files. If the leader is the preferred source, the files are
+     * still used once the leader has failed to start serving within the timeout.
+     */
     private boolean usesLocalFiles(long now) {
         return preferLocalFiles || now - awaitedSince >= leaderTimeoutNanos;
     }

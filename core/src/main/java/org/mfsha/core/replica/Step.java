@@ -22,8 +22,8 @@ public sealed interface Step {
     record BuildReplica(Source source, Optional<Lost> lost) implements Step {}
 
     /**
-     * Makes the files a {@link LocalData.Log}, without loading them. The runtime then calls
-     * {@link ReplicaCoordinator#onLogPrepared}.
+     * Prepares the replica's files so that the leader's entries can be appended to them before mfsmaster has loaded
+     * them. The result is a {@link LocalData.Log}. The runtime then calls {@link ReplicaCoordinator#onLogPrepared}.
      *
      * @param source {@link Source#LOCAL_FILES}, or {@link Source#LEADER} to replace them with a download
      * @param endOfHistory see {@link ReplicaCoordinator#endOfHistory}; a download must have all earlier local entries

@@ -7,21 +7,28 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides whether a leader stays, switches over, or kills its mfsmaster. Monitors only report what they observe. One
- * instance lasts as long as the agent, so that it limits a series of leaderships. Times are nanoseconds of a monotonic
- * clock. Pure and not thread-safe.
+ * Decides whether a leader stays, switches over, or kills its mfsmaster. The leader's monitors report their
+ * observations here and decide nothing themselves. The agent keeps one instance across all its terms as the leader, so
+ * that repeated switchovers can be limited. Times are nanoseconds of a monotonic clock. Performs no I/O, and is not
+ * thread-safe.
  *
- * <p>A master is given up only if that can shorten the outage. Each automatic switchover doubles the time before this
- * node starts the next one for that cause, so lasting faults on several nodes cause only a logarithmic number of
- * switchovers.
+ * <p>The leader gives up its role only if that can shorten the outage. After each automatic switchover, this node waits
+ * twice as long before it starts another one for the same cause. If several nodes have the same lasting fault, the
+ * switchovers between them therefore become rare.
  */
 public final class StepDownPolicy {
     private static final long SECOND = 1_000_000_000;
 
-    /** The settings for production. A failover of a storage path usually takes less than 30 s. */
+    /**
+     * The limits for production. A hang of 30 s is tolerated, because the failover of a storage path usually takes
+     * less.
+     */
     public static final Limits DEFAULT_LIMITS = new Limits(30 * SECOND, 5 * SECOND);
 
-    /** A restarting switch also takes the standby's link down, and the standby needs time to report that. */
+    /**
+     * How long an isolated leader waits before it switches over. A network switch that restarts takes the standby's
+     * link down too, and the standby needs time to report that.
+     */
     private static final long ISOLATION_GRACE = 2 * SECOND;
 
     /** The backoff is reset after this long without a need to switch over. */
@@ -29,7 +36,10 @@ public final class StepDownPolicy {
 
     private static final int MAX_DOUBLINGS = 24;
 
-    /** The metadata may have grown since it was loaded, and a reload also replays the changelog. */
+    /**
+     * A restart of mfsmaster is assumed to take this multiple of its last load time. The metadata may have grown since,
+     * and a restart also replays the changelog.
+     */
     private static final int RELOAD_MARGIN = 2;
 
     private final Limits limits;
@@ -42,7 +52,10 @@ public final class StepDownPolicy {
     /** The part of the current hang during which the storage was stalled. */
     private long stalledNanos;
 
-    /** Separate, so that many failbacks do not delay a switchover that ends an outage. */
+    /**
+     * The backoff for each cause. The causes are counted separately, so that many failbacks do not delay a switchover
+     * that would end an outage.
+     */
     private final Map<Cause, Backoff> backoffs = new EnumMap<>(Cause.class);
 
     private record Backoff(int switchovers, long notBefore) {}
@@ -55,13 +68,13 @@ public final class StepDownPolicy {
      */
     public record Limits(long minHangNanos, long firstBackoffNanos) {}
 
-    /** Why a leader may be worse than a standby. */
+    /** A reason why a standby would serve better than the current leader. */
     public enum Cause {
-        /** Its link to the clients or to the other nodes has failed. */
+        /** The leader's link to the clients or to the other nodes has failed. */
         ISOLATED,
-        /** No other host can connect to its virtual IP. */
+        /** No other host can connect to the leader's virtual IP. */
         UNREACHABLE,
-        /** Its changelog cannot be written, or soon cannot. */
+        /** The leader cannot write its changelog, or soon will be unable to. */
         DISK_FULL,
         /** The operator prefers another candidate. */
         FAILBACK
@@ -82,7 +95,7 @@ public final class StepDownPolicy {
     /** The outcome of a test write to a voter's disk. */
     public enum Write {
         SUCCEEDED,
-        /** The disk responds with an error. A full disk does so, although its node can still vote. */
+        /** The disk has responded with an error, for example because it is full. Such a node can still vote. */
         FAILED,
         /** The write has not ended, or the voter does not reply. */
         BLOCKED
@@ -134,14 +147,16 @@ public final class StepDownPolicy {
     }
 
     /**
-     * Decides about an mfsmaster that does not respond. While the storage is stalled, mfsmaster is never killed: it
-     * continues as soon as the stall ends, whereas a new one would first have to load the metadata. That time does not
-     * count towards the timeout for a restart either.
+     * Decides whether to kill an mfsmaster that does not respond. It is killed if a hot standby can take over. Without
+     * one, it is killed only when the hang has lasted longer than a restart would.
+     *
+     * <p>mfsmaster is never killed while the nodes' storage is stalled. It continues as soon as the stall ends, whereas
+     * a new one would first have to load the metadata. The duration of the stall does not count as part of the hang.
      *
      * @param hangNanos the time since its last reply
      * @param loadNanos how long it took to load the metadata
-     * @param prompt whether the disks have responded at once throughout this hang. Otherwise a stall that they share
-     *     with mfsmaster may have just ended, so mfsmaster gets until the next report to reply
+     * @param prompt whether the voters' disks have responded without delay throughout this hang. If not, a stall of
+     *     shared storage may have just ended, so mfsmaster gets until the next report to reply
      */
     public Decision onHang(long hangNanos, long loadNanos, Successors successors, boolean prompt) {
         boolean confirmed = prompt || couldBeReplaced;
@@ -175,9 +190,9 @@ public final class StepDownPolicy {
     }
 
     /**
-     * Decides about a leader that serves, but worse than a standby would. Reported about once a second while that
-     * lasts. {@link Decision.SwitchOver} counts as an attempt, even if it is cancelled, because each one blocks the
-     * clients.
+     * Decides whether a leader switches over because a standby would serve better. The caller reports the condition
+     * about once a second while it lasts. Every {@link Decision.SwitchOver} increases the backoff, even if the
+     * switchover is then cancelled, because each attempt blocks the clients.
      *
      * @param lastedNanos the time since the first report of this condition
      * @param hasSuccessor whether a switchover would be accepted now

@@ -17,7 +17,10 @@ import org.mfsha.core.NodeId;
  * set.
  */
 public final class SynchronousStandbys {
-    /** A standby that stalls repeatedly gets a half, and then a quarter, of the acknowledgement timeout. */
+    /**
+     * How often the acknowledgement timeout of a standby that stalls repeatedly is halved. It gets a half of the
+     * timeout, and then a quarter.
+     */
     private static final int MAX_HALVINGS = 2;
 
     /** How long a standby must keep up after a stall before it is added again, in acknowledgement timeouts. */
@@ -69,8 +72,8 @@ public final class SynchronousStandbys {
     /**
      * The recent occasions on which a standby was behind for the full timeout.
      *
-     * @param keptUpAt identifies the latest one by {@link Standby#keptUpAt}
-     * @param seenAt the last update at which it lasted
+     * @param keptUpAt the {@link Standby#keptUpAt} during the latest stall, so that this stall is counted only once
+     * @param seenAt the time of the last update at which the standby was still stalled
      */
     private record Stalls(int count, long keptUpAt, long seenAt) {}
 
@@ -234,8 +237,9 @@ public final class SynchronousStandbys {
     }
 
     /**
-     * A standby is always added again soon after it has recovered, because changes have no second copy meanwhile. One
-     * that keeps failing gets a shorter timeout instead, so that clients hardly notice its next failure.
+     * Returns whether a standby has been behind for longer than its timeout. A standby that has stalled recently gets a
+     * shorter timeout, so that clients hardly notice its next stall. Excluding it for a long time instead would leave
+     * new changes without a second copy.
      */
     private boolean isLate(NodeId standby, long now) {
         int halvings =
