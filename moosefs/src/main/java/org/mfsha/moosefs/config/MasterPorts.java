@@ -34,9 +34,9 @@ public record MasterPorts(int metaloggers, int chunkservers, int clients) {
     }
 
     /**
-     * Returns whether mfsmaster would move its client port at its first reload. A reload honours
-     * {@code MATOCU_LISTEN_PORT} by itself, but the start does so only together with {@code MATOCU_LISTEN_HOST}
-     * (matoclserv.c, matoclserv_reload and matoclserv_init; 3.0.117 and 4.59.2).
+     * Returns whether mfsmaster would move its client port at its first reload. At its start, mfsmaster uses the old
+     * key {@code MATOCU_LISTEN_PORT} only if {@code MATOCU_LISTEN_HOST} is set too. At a reload, it uses the key in any
+     * case (matoclserv.c, matoclserv_reload and matoclserv_init; 3.0.117 and 4.59.2).
      */
     public static boolean changesAtReload(MasterConfigFile file) {
         return !hasCurrentKeys(file)
@@ -50,7 +50,10 @@ public record MasterPorts(int metaloggers, int chunkservers, int clients) {
         return !hasCurrentKeys(file) && file.value(OLD_CLIENTS_HOST).isPresent();
     }
 
-    /** Either of the current keys disables both old ones. */
+    /**
+     * Returns whether MATOCL_LISTEN_PORT or MATOCL_LISTEN_HOST is set. mfsmaster then ignores both of the old MATOCU
+     * keys.
+     */
     private static boolean hasCurrentKeys(MasterConfigFile file) {
         return file.value(CLIENTS).isPresent()
                 || file.value(MasterConfigFile.CLIENTS_HOST).isPresent();

@@ -3,14 +3,15 @@ package org.mfsha.moosefs.config;
 import java.time.Duration;
 
 /**
- * Lists the expiries that mfsmaster must hold back for some time after a takeover. A restarted mfsmaster measures such
- * times from the start of its process, which on a standby was long ago. A setting is therefore overridden until the
- * same time has passed since the takeover. Source references hold for 3.0.117 to 4.59.2.
+ * Lists the settings of mfsmaster that are overridden for some time after a takeover, so that nothing expires too
+ * early. After a restart, mfsmaster grants grace periods that it measures from the start of its process. A standby's
+ * process started long before the takeover, so these periods would already be over. Each override lasts until the same
+ * period has passed since the takeover. Source references hold for 3.0.117 to 4.59.2.
  */
 public enum StartupTimer {
     /**
-     * The previous master may have freed and assigned inode numbers in lost entries, and a takeover can reserve only
-     * numbers that are already free.
+     * Delays the reuse of inode numbers. In lost entries, the previous master may have freed a number and assigned it
+     * again. A takeover cannot reserve such a number, because it can reserve only those that are already free.
      */
     INODE_REUSE(InodeReuseDelay.KEY),
 

@@ -309,7 +309,7 @@ public final class ChangelogFile implements AutoCloseable {
 
     private void advance(long bytes) {
         sizeBytes += bytes;
-        long next = nextVersion + 1; // Only one thread writes the field.
+        long next = nextVersion + 1; // No atomic increment is needed, because only one thread writes the field.
         nextVersion = next;
         long entryCount = next - firstVersion;
         if (entryCount % INDEX_INTERVAL == 0) {

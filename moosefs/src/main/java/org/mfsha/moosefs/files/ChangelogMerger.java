@@ -58,7 +58,12 @@ final class ChangelogMerger implements AutoCloseable {
         }
     }
 
-    /** @param skipsAhead whether also to pass the following entries for as long as the same files agree on them */
+    /**
+     * Returns the next entry of the merged sequence.
+     *
+     * @param skipsAhead whether also to skip the following entries, for as long as the files that contain this entry
+     *     agree on them
+     */
     private Optional<ChangelogEntry> next(boolean skipsAhead) throws IOException {
         Cursor first = cursors.poll();
         if (first == null) {

@@ -10,9 +10,11 @@ import java.util.stream.IntStream;
  * (restore.c, restore_line). 4.57.5 and 4.59.2 have the same operations, a superset of those in 3.0.117.
  *
  * <p>An operation that is missing here may have any effect, and the trackers stop relying on whatever it could have
- * changed. Declaring it ends this caution, so read its replay in mfsmaster before you state an effect, especially
- * {@code NONE}. Each effect also fixes the positions of the arguments. If none fits, add one, and handle it in every
- * switch that the build then reports as incomplete.
+ * changed. Once an operation is declared, the trackers trust the declaration. Read how mfsmaster replays the operation
+ * before you state an effect, especially {@code NONE}.
+ *
+ * <p>The comment of each effect shows the arguments that it requires, and the result after a colon. If no effect fits,
+ * add one, and handle it in every switch that the build then reports as incomplete.
  */
 public enum ChangelogOperation {
     ACCESS(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
@@ -87,7 +89,10 @@ public enum ChangelogOperation {
 
     /** The effect on chunks, their ids and locks, and the lengths of files (chunks.c, filesystem.c). */
     public enum OnChunks {
-        /** None of the others. It may change the flags of a chunk, or delete a closed file. */
+        /**
+         * The operation has none of the other effects. It may still change the flags of a chunk, or delete a closed
+         * file.
+         */
         NONE,
         /** {@code (inode,index,sends a command,...):chunk} locks a chunk, which may be new, for a write. */
         WRITE,
@@ -105,7 +110,10 @@ public enum ChangelogOperation {
         SKIP_IDS,
         /** May add any chunk to a further file, and remove chunks from that file. */
         SHARE,
-        /** {@code (inode,index,chunk)} replaces an unlocked chunk of a file. mfsmaster logs only 0, a hole. */
+        /**
+         * {@code (inode,index,chunk)} replaces an unlocked chunk of a file. In practice, the new chunk is always 0,
+         * which leaves a hole.
+         */
         DETACH,
         /** {@code (inode,length[,sets the time])} sets the length, and removes the chunks beyond it from the file. */
         SET_LENGTH,
@@ -194,7 +202,10 @@ public enum ChangelogOperation {
 
     private static final int BUCKETS = 256;
 
-    /** A hash table that, unlike a map, needs no string object as its key. */
+    /**
+     * The operations, by the hash of their names. Unlike a map, this table can be searched for a part of a line without
+     * creating a string.
+     */
     private static final ChangelogOperation[][] BY_NAME = IntStream.range(0, BUCKETS)
             .mapToObj(bucket -> Arrays.stream(values())
                     .filter(known -> bucket(known.name(), 0, known.name().length()) == bucket)

@@ -27,7 +27,10 @@ public final class ChangelogReader implements AutoCloseable {
     /** More digits could overflow a long. */
     private static final int MAX_VERSION_DIGITS = 18;
 
-    /** More than mfsmaster writes before the kernel's write-back. Reading a huge sparse file would take hours. */
+    /**
+     * The reader gives up after this many bytes of damaged data, because reading a huge sparse file would take hours. A
+     * power failure damages less, because the kernel writes the file back before mfsmaster has appended this much.
+     */
     private static final long MAX_SKIPPED_BYTES = 256L << 20;
 
     private final Path file;
@@ -130,7 +133,10 @@ public final class ChangelogReader implements AutoCloseable {
         return length > 0;
     }
 
-    /** Like {@link #skip}, for readers at the same version. Skips in none unless all their lines are equal. */
+    /**
+     * Skips the next entry in all readers, like {@link #skip}. The readers must be at the same version. If their next
+     * lines differ, nothing is skipped and the result is false.
+     */
     static boolean skipInAll(List<ChangelogReader> readers) {
         ChangelogReader first = readers.getFirst();
         int length = first.plainLineLength();
@@ -159,8 +165,10 @@ public final class ChangelogReader implements AutoCloseable {
     }
 
     /**
-     * Returns the length of the next line with its terminator, or 0 unless it is in the buffer and has the form
-     * {@code VERSION: SECONDS|TEXT} with the following version. A further bar could belong to a second entry.
+     * Returns the length of the next line, including its terminator, if the line can be skipped without parsing. That
+     * requires a line that is completely in the buffer, and has the form {@code VERSION: SECONDS|TEXT} with the next
+     * version. Otherwise returns 0. It also does so if the text contains another {@code |}, which could belong to a
+     * second entry on the same line.
      */
     private int plainLineLength() {
         byte[] bytes = buffer;
@@ -260,7 +268,9 @@ public final class ChangelogReader implements AutoCloseable {
             throw new MetadataException(
                     file + ": line at offset " + nextOffset + " is longer than " + MAX_LINE_BYTES + " bytes");
         }
-        if (text.indexOf(0) >= 0) { // What follows the zeros can look like an entry with a shorter version.
+        // The line is rejected as a whole. The text after the zeros may start in the middle of a version number, and
+        // would look like a valid entry.
+        if (text.indexOf(0) >= 0) {
             throw new MetadataException(file + ": malformed line at offset " + nextOffset + ": it contains zero bytes");
         }
         ChangelogEntry entry;

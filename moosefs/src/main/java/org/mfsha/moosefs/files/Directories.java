@@ -10,7 +10,10 @@ import java.util.List;
 
 /** Lists directories in which another user, such as mfsmaster's, can create any number of files. */
 public final class Directories {
-    /** Several times the number of changelogs that mfsmaster can keep (BACK_LOGS; changelog.c, 3.0.117 and 4.59.2). */
+    /**
+     * The maximum number of entries in a directory. It is several times the number of changelogs that mfsmaster can
+     * keep (BACK_LOGS; changelog.c, 3.0.117 and 4.59.2).
+     */
     public static final int MAX_ENTRIES = 50_000;
 
     private Directories() {}

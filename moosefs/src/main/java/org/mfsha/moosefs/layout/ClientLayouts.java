@@ -77,10 +77,12 @@ final class ClientLayouts {
     }
 
     private static boolean rangeLock(Fields in) throws IOException {
-        in.key("inode", 4); // A client can lock inode 0.
+        in.key("inode", 4); // Not tested for the end of the section, because a client can lock inode 0.
         in.key("owner", 8);
         long session = in.key("session", 4);
-        in.notReproduced("pid", 4); // That of the owner's first lock, which may be invalid and masked.
+        // mfsmaster keeps the pid of the owner's first lock. A standby has another one if that lock was invalid and its
+        // entry was masked.
+        in.notReproduced("pid", 4);
         in.number("start", 8);
         in.number("end", 8);
         in.number("kind", 1);

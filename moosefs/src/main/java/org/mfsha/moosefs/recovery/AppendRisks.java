@@ -3,12 +3,13 @@ package org.mfsha.moosefs.recovery;
 import java.util.List;
 
 /**
- * The cases in which the proxy stopped waiting for appends that the previous master may have reserved. Immutable.
+ * Lists the files and sessions whose appends may have been overwritten. The previous master may have reserved offsets
+ * for them, and the proxy has stopped waiting for that data. Immutable.
  *
- * @param files the files to which an append was admitted because a timeout expired, or in which an overtaken write has
- *     failed; at most {@link #MAX_INODES}
- * @param absentSessions the sessions with unknown reservations that did not reconnect in time. The proxy does not see
- *     later appends to their files
+ * @param files the files in which a timeout has admitted a new append, or in which {@link OvertakenWrites} has failed a
+ *     write; at most {@link #MAX_INODES}
+ * @param absentSessions the sessions whose reserved offsets are unknown and that did not reconnect in time. The proxy
+ *     does not see later appends to their files
  */
 public record AppendRisks(List<File> files, List<Long> absentSessions) {
     /** The state while no timeout has expired. */

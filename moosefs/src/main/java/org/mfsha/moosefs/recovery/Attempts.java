@@ -3,7 +3,11 @@ package org.mfsha.moosefs.recovery;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/** Decides when and how one request is retried after premature replies. Only {@link RequestScheduler} changes it. */
+/**
+ * Decides when a request is retried after a premature reply, which is an error or an empty result that the master
+ * returns only because chunks are not registered yet. Each request has one instance, and only {@link RequestScheduler}
+ * changes it.
+ */
 final class Attempts {
     static final long MIN_INTERVAL = Duration.ofMillis(10).toNanos();
     static final long MAX_INTERVAL = Duration.ofMillis(160).toNanos();
@@ -15,11 +19,12 @@ final class Attempts {
     private static final long REGISTER_FIRST_TIMEOUT = Duration.ofSeconds(1).toNanos();
 
     /**
-     * The premature replies since a chunkserver last connected.
+     * The premature replies that the request has received since a chunkserver last connected.
      *
-     * @param retryTurn while registration is paced, the first turn in which a retry can succeed
-     * @param awaitsRegistration whether it did not help to register the chunk first, for example because the chunk has
-     *     lost a copy
+     * @param retryTurn the first turn of {@link RegistrationPacer} in which a retry can succeed; used only while
+     *     registration is paced
+     * @param awaitsRegistration whether the request must wait for the end of registration. The master has asked the
+     *     chunkservers to register its chunk first, but that did not help, for example because a copy is lost
      */
     private record Refusals(int count, long firstAt, long retryAt, long retryTurn, boolean awaitsRegistration) {}
 
@@ -57,7 +62,10 @@ final class Attempts {
         refusals = NONE;
     }
 
-    /** A retry before the chunk can have arrived would only make the master ask every chunkserver again. */
+    /**
+     * Returns whether the request may be forwarded now. A retry before the chunk can have been registered would only
+     * make the master ask every chunkserver for it again.
+     */
     boolean isDue(OptionalLong pacingTurn, long now) {
         return !wasRefused()
                 || (now - refusals.retryAt >= 0 && pacingTurn.orElse(Long.MAX_VALUE) >= refusals.retryTurn);
@@ -71,7 +79,10 @@ final class Attempts {
         return refusals.awaitsRegistration;
     }
 
-    /** Returns whether registration had finished when the request was last forwarded. Its reply is then final. */
+    /**
+     * Returns whether registration had finished when the request was last forwarded. If so, a retry would get the same
+     * reply, so even an error is passed on to the client.
+     */
     boolean isFinal() {
         return isFinal;
     }

@@ -29,7 +29,10 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * ({@link Sessions}), or if it follows a tracked one.
  */
 final class BufferedWrites {
-    /** How long after a write its successor may start, even if the client has failed twice. */
+    /**
+     * How long the proxy waits for a client's next write to a file after the previous one has ended. This covers the
+     * client's sleep after two failed attempts.
+     */
     static final long FOLLOW_UP_WINDOW =
             MooseConstants.RETRY_STEP.plusMillis(200).toNanos();
 
@@ -51,7 +54,10 @@ final class BufferedWrites {
         /** How long the writes before this one held their locks. */
         final long earlierNanos;
 
-        /** How much longer than after a second failure the client may sleep if this write fails. */
+        /**
+         * The time in nanoseconds that is added to {@link #FOLLOW_UP_WINDOW} if this write may have failed. A client
+         * sleeps longer after each failure.
+         */
         long backoff;
 
         long answeredAt;
@@ -74,7 +80,7 @@ final class BufferedWrites {
     private final Map<Long, List<Write>> byInode = new HashMap<>();
     private final Set<Long> timedOut = new HashSet<>();
 
-    /** By inode, when a client that was sleeping at the takeover has certainly retried its write. */
+    /** For each inode, the time by which a client has certainly retried a write that failed before the takeover. */
     private final Map<Long, Long> asleepUntil = new HashMap<>();
 
     BufferedWrites(InheritedState inherited, long now) {
@@ -86,14 +92,15 @@ final class BufferedWrites {
         return asleepUntil.containsKey(inode);
     }
 
-    /** Stops waiting for retries in the files whose reservations the master knows. */
+    /** Stops waiting for retried writes to the files for which the new master knows all reserved append offsets. */
     void reservationsKnown(LongPredicate isKnown) {
         asleepUntil.keySet().removeIf(isKnown::test);
     }
 
     /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent, long now) {
-        // A retry follows its own refusal. Otherwise several failing chunks would count as each other's follow-ups.
+        // A retry continues the refused write to the same chunk. Otherwise, retries for several chunks of one file
+        // would count as follow-ups of each other, and would use up MAX_FOLLOW_UPS.
         Optional<Write> previous = find(session, slot)
                 .filter(write -> write.refused)
                 .or(() -> byInode.getOrDefault(slot.inode(), List.of()).stream()
@@ -145,7 +152,10 @@ final class BufferedWrites {
         });
     }
 
-    /** Records the client's end of a write. Each failure makes it sleep for another step before it retries. */
+    /**
+     * Records a client's WRITE_CHUNK_END. If the write has failed, or may have, the proxy keeps waiting for the retry.
+     * The client sleeps longer before each retry.
+     */
     void ended(Request end, Slot slot, long now) {
         Messages.WriteResult result = Messages.writeResult(end.packet);
         if (result == Messages.WriteResult.FAILED) {
@@ -209,7 +219,8 @@ final class BufferedWrites {
         List<Write> writes = byInode.computeIfAbsent(slot.inode(), _ -> new ArrayList<>());
         find(write.session, slot).ifPresent(previous -> {
             writes.remove(previous);
-            // The pause before a retry also reveals the failures from before the takeover.
+            // The client's pause before this retry shows how long it sleeps by now. That includes the effect of
+            // failures before the takeover, which the proxy has not seen.
             long pause = previous.refused ? now - previous.answeredAt : 0;
             write.backoff = Math.max(pause, previous.backoff + MooseConstants.RETRY_STEP.toNanos());
         });

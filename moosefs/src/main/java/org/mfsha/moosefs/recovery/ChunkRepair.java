@@ -26,12 +26,14 @@ import org.mfsha.moosefs.wire.Packet;
  * chunk_do_jobs), and erases a missing chunk if it lies beyond the end of its file (chunk_fileloop_task, 3.0.117 to
  * 4.59.2).
  *
- * <p>A request for such a chunk is retried until then. If it is safe, the proxy shortens the wait with a REPAIR. That
- * request applies to the whole file, so every other chunk of the file must have just been seen with two valid copies.
+ * <p>The proxy retries a request for such a chunk until mfsmaster has done so. If it is safe, the proxy shortens the
+ * wait with a REPAIR. That request applies to the whole file, so the proxy first checks that every other chunk of the
+ * file has two valid copies.
  *
  * <ul>
  *   <li>REPAIR accepts any version, so a version is repaired only if all chunkservers are connected and the chunk has
- *       two copies. MooseFS 3 is left to its chunk loop, because it would erase the chunk if they disappeared.
+ *       two copies. With MooseFS 3, the proxy leaves this to mfsmaster, because a REPAIR would erase the chunk if both
+ *       copies disappeared just then.
  *   <li>A chunk is erased only if it was created empty and no write to it has ended. While a chunkserver is absent, the
  *       requesting session must also be the only one that could have written it. The write then creates it again.
  * </ul>
@@ -39,10 +41,13 @@ import org.mfsha.moosefs.wire.Packet;
  * <p>The queries use the connection and the message id of the refused request.
  */
 final class ChunkRepair {
-    /** One pass of the chunk loop and a margin. */
+    /** How long the proxy keeps trying to repair chunks: one pass of mfsmaster's chunk loop, and a margin. */
     static final long TIMEOUT = MooseConstants.CHUNK_LOOP_TIME.plusMinutes(1).toNanos();
 
-    /** Queries that took longer are repeated: a master that was suspended may have lost all chunkservers since. */
+    /**
+     * The maximum age of the query results on which a REPAIR is based. Older results are requested again, because the
+     * master may have been suspended and have lost its chunkservers since.
+     */
     static final long QUERY_LIFETIME = Duration.ofMillis(500).toNanos();
 
     /** mfsmaster returns this status only while all chunkservers are registered (chunks.c, csdb_have_all_servers). */
@@ -59,7 +64,10 @@ final class ChunkRepair {
     /** CHECK_WRONGVERSION and CHECK_WV_AND_MFR (MFSCommunication.h). */
     private static final Set<Integer> WRONG_VERSION = Set.of(2, 3);
 
-    /** The query that is in flight. The chunks are checked after their file, so they are its missing chunks. */
+    /**
+     * The query that is in flight. The file's count of missing chunks is requested before the individual chunks, so a
+     * chunk that is then found missing is included in that count.
+     */
     private enum Step {
         NONE,
         MASTER_VERSION,
@@ -78,12 +86,18 @@ final class ChunkRepair {
         long startedAt;
         boolean allChunkservers;
 
-        /** Whether the session has requested each chunk that is missing, which shows that it is not writing to it. */
+        /**
+         * Whether a client has sent a new WRITE_CHUNK for each missing chunk. That shows that it is not in the middle
+         * of a write to the chunk.
+         */
         boolean allRequested;
 
         long majorVersion;
 
-        /** The file's chunks without a valid copy that are not accounted for; negative if the file is endangered. */
+        /**
+         * The number of the file's chunks without a valid copy that the takeover does not explain. It is negative if a
+         * chunk of the file has only one valid copy. A REPAIR is sent only if it is 0.
+         */
         long unexplained;
     }
 
@@ -170,7 +184,8 @@ final class ChunkRepair {
                 eraseIfSafe(request, diagnosis, now);
             }
             case REPAIR -> {
-                // A version is also corrected by the chunk loop, but an empty chunk within the file is never erased.
+                // The REPAIR has failed. mfsmaster will correct a wrong version itself, so retrying helps in that case.
+                // It never erases an empty chunk within the file, so that request gets its error now.
                 if (Messages.status(reply) != Messages.OK && emptyChunks.containsKey(slot)) {
                     diagnosis.step = Step.RULED_OUT;
                 }

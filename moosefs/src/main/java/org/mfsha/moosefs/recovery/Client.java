@@ -55,7 +55,10 @@ public final class Client {
      */
     private static final long HANDOVER_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
-    /** After this time, nothing prevents the handover, so that no client can prolong the recovery. */
+    /**
+     * After this time, the client is handed over even if it has requests in flight, so that no client can prolong the
+     * recovery.
+     */
     static final long FORCED_HANDOVER = HANDOVER_TIMEOUT + REPLY_TIMEOUT;
 
     private static final int REQUEST_OVERHEAD_BYTES = 200;
@@ -89,7 +92,10 @@ public final class Client {
 
     final Endpoint endpoint;
 
-    /** False after the master refused an unlock on this connection: the export does not permit writes. */
+    /**
+     * Whether the proxy may use this connection to unlock chunks. It becomes false when the master refuses an unlock,
+     * which means that the export does not permit writes.
+     */
     boolean mayUnlock = true;
 
     /** Whether this connection continues a session of the previous master. */
@@ -194,7 +200,8 @@ public final class Client {
      * Records a message from the master to a connection that has no session yet (matoclserv.c,
      * matoclserv_fuse_register).
      *
-     * @param isReadOnly tests whether a session counts as read-only, because a reconnection's reply lacks the flags
+     * @param isReadOnly tests whether a session is read-only. It is needed because the reply to a reconnection does not
+     *     contain the session's flags
      * @return whether it confirms that an existing session has reconnected
      */
     boolean unregisteredReply(Packet reply, LongPredicate isReadOnly) {
@@ -224,8 +231,9 @@ public final class Client {
     }
 
     /**
-     * Reads the flags in the reply {@code version:32 session:32 metadata id:64 flags:8}. A client chooses the format
-     * with its version, and one that gets an older format counts as read-only.
+     * Returns whether the reply to a new session marks it as read-only. The reply is {@code version:32 session:32
+     * metadata id:64 flags:8}. A client that announces a version before 3.0.11 gets another format, and is treated as
+     * read-only.
      */
     private static boolean isReadOnlyReply(Packet reply, MooseVersion client) {
         return client.compareTo(new MooseVersion(3, 0, 11)) < 0
@@ -307,7 +315,10 @@ public final class Client {
         notifications.keySet().removeIf(slot -> slot.inode() == inode);
     }
 
-    /** Returns whether the proxy has interrupted this lock request, and forgets that. */
+    /**
+     * Returns whether the proxy itself has interrupted this waiting file lock request for the handover, and clears that
+     * mark.
+     */
     boolean takeInterruption(Request lock) {
         return interrupted.remove(lock);
     }
@@ -329,7 +340,7 @@ public final class Client {
             return now - openedAt >= (awaitsReply ? REPLY_TIMEOUT : TOOL_LIFETIME) && handOver();
         }
         handoverDueAt = OptionalLong.of(handoverDueAt.orElse(now));
-        // A read-only client can resend any request without harm.
+        // A read-only client is handed over sooner, because executing one of its requests twice does no harm.
         if (now - handoverDueAt.getAsLong() >= (readOnly ? TOOL_LIFETIME : FORCED_HANDOVER)) {
             return handOver();
         }

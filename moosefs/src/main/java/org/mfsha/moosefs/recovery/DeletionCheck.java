@@ -19,19 +19,24 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
 /**
- * Decides when the deletions of earlier masters or connections can no longer mislead a master. Times are nanoseconds of
- * a monotonic clock. Not thread-safe.
+ * Verifies that the master does not count chunk copies which a chunkserver was still deleting when it reconnected.
+ * Times are nanoseconds of a monotonic clock. Not thread-safe.
  *
  * <p>A chunkserver registers a copy that it is still deleting, and discards the result of a command from an earlier
  * connection (masterconn.c, masterconn_jobfinished). The new master would count that copy, and delete a real one as
- * surplus. But a chunkserver that is asked for a chunk which it lacks reports this to its master, which then forgets
- * the copy (hddspacemgr.c, hdd_chunk_get; 3.0.117 and 4.59.2). Each such chunk is therefore requested until the replies
- * agree. A chunkserver that cannot be asked is made to register again instead.
+ * surplus.
+ *
+ * <p>However, a chunkserver that is asked for a chunk which it lacks reports this to its master, which then forgets the
+ * copy (hddspacemgr.c, hdd_chunk_get; 3.0.117 and 4.59.2). The caller therefore requests each such chunk from its
+ * chunkserver until several replies in a row agree. If it cannot connect to a chunkserver, it resets that chunkserver's
+ * connection to the master, so that the chunkserver registers again.
  */
 public final class DeletionCheck {
     /**
-     * A request that has waited for the deletion causes no report, so a second one is needed. The others leave a second
-     * for that report to reach the master, or for a deletion whose thread has just started to lock the chunk.
+     * The number of equal replies in a row that verify a deletion. The first request may have waited for the deletion
+     * to finish, and the chunkserver then reports nothing to the master, so a second request is needed. The other two
+     * add one second. In that time, the report reaches the master, and a deletion that had only just started locks its
+     * chunk.
      */
     static final int EQUAL_REPLIES = 4;
 
@@ -40,7 +45,10 @@ public final class DeletionCheck {
     /** After this time, an absent chunkserver is assumed to have finished its deletions. */
     static final long ABSENCE_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
-    /** Lets a chunkserver return before the next one is disconnected. MASTER_RECONNECTION_DELAY is 5 s by default. */
+    /**
+     * The time between the resets of two chunkservers' connections. It lets one return before the next is disconnected;
+     * MASTER_RECONNECTION_DELAY is 5 s by default.
+     */
     static final long RECONNECTION_INTERVAL = Duration.ofSeconds(10).toNanos();
 
     private static final Duration MIN_TIMEOUT = Duration.ofMinutes(1);
@@ -66,7 +74,8 @@ public final class DeletionCheck {
     /**
      * Creates the check. Call this when the master starts listening.
      *
-     * @param timeout how long chunk jobs wait for the check; raised to one minute
+     * @param timeout how long the master's chunk replication and deletions wait for the check; a shorter value than one
+     *     minute is raised to one minute
      */
     public DeletionCheck(Duration timeout, long now) {
         this.timeout = Math.max(timeout.toNanos(), MIN_TIMEOUT.toNanos());
@@ -74,7 +83,8 @@ public final class DeletionCheck {
     }
 
     /**
-     * Records that all awaited chunkservers have registered. Only a later list shows which ones a deletion concerns.
+     * Records that all awaited chunkservers have registered. Only a list of chunkservers that is requested after this
+     * time is complete enough to show which of them may have received a deletion.
      */
     public void registrationFinished(long now) {
         if (registeredAt.isEmpty()) {
@@ -112,7 +122,11 @@ public final class DeletionCheck {
                                 .toList());
     }
 
-    /** Once the source has registered again, a host without a connected chunkserver cannot be the receiver. */
+    /**
+     * Returns the possible receivers if no chunkserver has registered with the source address of the command. That is
+     * every chunkserver until the source has reconnected and appears in the list. Afterwards, it is only those on hosts
+     * with a connected chunkserver.
+     */
     private List<Chunkserver> receiversWithOtherAddress(String source) {
         if (!sources.contains(source) || !everyConnectionIsListed) {
             return servers;
@@ -126,7 +140,10 @@ public final class DeletionCheck {
                 .toList();
     }
 
-    /** Starts the timeouts of new deletions, and discards the replies that preceded them or are no longer needed. */
+    /**
+     * Starts the timeout for each deletion that is new. Discards earlier replies about its chunk, and the replies about
+     * chunks whose deletions are no longer listed.
+     */
     private void track(Collection<Deletion> inherited, long now) {
         knownSince.keySet().retainAll(Set.copyOf(inherited));
         Set<Long> chunks =
@@ -153,8 +170,8 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns the chunks to request from each chunkserver now. One that has not connected to this master is left out,
-     * because it could still receive the command.
+     * Returns the chunks to request from each chunkserver now. A chunkserver that has not connected to this master is
+     * left out, because it could still receive the deletion over its old connection.
      */
     public Map<Chunkserver, Set<Long>> due(Collection<Deletion> inherited, long now) {
         track(inherited, now);
@@ -195,12 +212,14 @@ public final class DeletionCheck {
     }
 
     /**
-     * Completes the phrase "waiting for ..." while the master must not start its chunk jobs.
+     * Returns why the master must not start chunk replication and deletions yet, as the rest of the phrase "waiting for
+     * ...". Returns empty once it may.
      *
-     * @param collected whether the other nodes have contributed their records
+     * @param collected whether the other nodes have reported the deletions that they have recorded
      */
     public Optional<String> blocker(boolean collected, Collection<Deletion> inherited, long now) {
-        // The second timeout applies if the caller cannot list the chunkservers, and therefore resets none.
+        // After one timeout, the wait ends unless a chunkserver's connection has yet to be reset. After a second
+        // timeout, it ends in any case, because a caller that cannot list the chunkservers never resets one.
         boolean timedOut =
                 now - reconnectAt >= 0 && unreachableSource(inherited).isEmpty();
         boolean verified = collected && inherited.isEmpty() && reconnected.isEmpty();
@@ -218,10 +237,14 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns a source address whose connections to the master the caller must reset now. Its chunkserver is connected
-     * but has not answered any request within the timeout, usually because of a firewall. Its deletions have finished
-     * by now, so its next registration lists no false copy. Each address is returned at most once, and only before
-     * chunk jobs start, because a reset would interrupt their deletions too.
+     * Returns a source address whose connections to the master the caller must reset now, if there is one.
+     *
+     * <p>The chunkserver at that address is connected to the master, but has not answered any request of the caller
+     * within the timeout, usually because of a firewall. Its deletions have finished by now, so it will not list a
+     * deleted copy when it registers again.
+     *
+     * <p>Each address is returned at most once. None is returned after the master has started its own deletions,
+     * because a reset would interrupt those too.
      */
     public Optional<String> nextToReconnect(Collection<Deletion> inherited, long now) {
         if (!listIsComplete || jobsStarted || now - reconnectAt < 0) {

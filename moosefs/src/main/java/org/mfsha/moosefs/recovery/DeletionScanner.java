@@ -14,10 +14,10 @@ import java.util.SequencedMap;
  * segments. Other data that looks like a command only causes a needless check after a takeover.
  */
 public final class DeletionScanner {
-    /** MATOCS_DELETE with its length. The payload is {@code chunk:64 version:32}. */
+    /** The header of MATOCS_DELETE: its type and the length of its payload, {@code chunk:64 version:32}. */
     private static final long COMMAND = 120L << Integer.SIZE | 12;
 
-    /** CSTOMA_DELETE with its length. The payload is {@code chunk:64 status:8}. */
+    /** The header of CSTOMA_DELETE: its type and the length of its payload, {@code chunk:64 status:8}. */
     private static final long REPLY = 121L << Integer.SIZE | 9;
 
     /** The length of a header and a chunk ID. */
@@ -35,7 +35,8 @@ public final class DeletionScanner {
     private record Tail(ByteBuffer bytes, int next) {}
 
     /**
-     * Returns the commands whose chunk ID ends in a segment from mfsmaster.
+     * Returns the deletion commands in a TCP segment from mfsmaster. A command that is split between segments is
+     * returned for the segment with the last byte of its chunk ID.
      *
      * @param sequence the sequence number of the first byte of the payload
      * @param payload the whole payload, from index 0

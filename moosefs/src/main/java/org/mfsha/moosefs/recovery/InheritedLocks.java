@@ -31,20 +31,26 @@ import org.mfsha.moosefs.wire.Packet;
  *       a new lock. A chunk that is shared with a snapshot is copied instead, which does not fence the owner, so its
  *       lock is never taken over.
  *   <li>No possible owner remains, and the proxy unlocks the chunk. A session is ruled out when it sends a request for
- *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it unmounts. A session that
- *       does not reconnect may still reach the chunkservers, and would write into a later snapshot.
+ *       the chunk, which shows that it is not writing to it (chunkrwlock.c), or when it unmounts. A session that does
+ *       not reconnect may still reach the chunkservers, and would write into a later snapshot.
  * </ol>
  *
- * <p>A client that may be the owner is awaited until it has certainly aborted its write. That is shortened if it has
- * been fenced or could not write, or if the end of its write may be missing from the changelog, but never while a
- * chunkserver is absent: if a chunkserver other than the first of a chain stops responding, the first keeps the
- * connection alive (mainserv.c, mainserv_write_middle, 4.59.2), and the write can resume at any time.
+ * <p>The proxy waits for a possible owner until that client has certainly aborted its write. It waits for a shorter
+ * time in three cases: the owner has been fenced, the owner could not write, or the end of its write may be missing
+ * from the changelog.
+ *
+ * <p>The wait is never shortened while a chunkserver is absent. If a chunkserver other than the first of a chain stops
+ * responding, the first keeps the connection alive (mainserv.c, mainserv_write_middle, 4.59.2), and the write can
+ * resume at any time.
  */
 final class InheritedLocks {
     /** Time for the owner to reconnect and end its write before another writer may fence it. */
     static final long FENCE_DELAY = Duration.ofSeconds(1).toNanos();
 
-    /** Time for an owner to notice that its first chunkserver was lost with the leader. */
+    /**
+     * The time within which the owner of a lock notices that the first chunkserver of its write chain has failed
+     * together with the leader's host.
+     */
     static final long STALLED_WRITER_TIMEOUT =
             MooseConstants.CHUNKSERVER_TIMEOUT.plusSeconds(1).toNanos();
 
@@ -93,7 +99,7 @@ final class InheritedLocks {
     private final Map<Slot, Lock> bySlot = new HashMap<>();
     private final Set<Request> takeoversInFlight = new HashSet<>();
 
-    /** The locks whose owners are no longer awaited, although they have not certainly aborted their writes. */
+    /** The locks for which the proxy has stopped waiting, although their owners may still be writing. */
     private final Set<Lock> timedOut = new HashSet<>();
 
     private long stallPossibleUntil;
@@ -134,7 +140,11 @@ final class InheritedLocks {
                 .map(Lock::slot);
     }
 
-    /** Requests for a lock of unknown position wait in the master, so its end must not wait for them. */
+    /**
+     * Returns whether the file and chunk index of every inherited lock are known. If not, requests for such a chunk
+     * wait in the master. The proxy must then not make a WRITE_CHUNK_END wait for requests in flight, because they may
+     * be waiting for it.
+     */
     boolean areAllLocated() {
         return byChunk.values().stream().allMatch(lock -> lock.write.isLocated());
     }
@@ -170,7 +180,8 @@ final class InheritedLocks {
         if (!granted) {
             lock.state = State.HELD;
             if (request.attempts.isFinal()) {
-                // A copy is missing or outdated, which the master repairs only in an unlocked chunk.
+                // The master refuses the write even after registration, so a copy is missing or outdated. It repairs
+                // only unlocked chunks, so the wait for the owner is shortened.
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
             }
         } else if (request.continuesWrite()) {
@@ -203,8 +214,11 @@ final class InheritedLocks {
     }
 
     /**
-     * Records that the master has ended a write that was not granted through the proxy. If the previous master had
-     * ended it already, it has released the lock of the next writer instead, which is still awaited.
+     * Records that the master has accepted a WRITE_CHUNK_END for a lock that was not granted through the proxy. Usually
+     * the owner of an inherited lock has ended its write.
+     *
+     * <p>The request may also be a resent one that the previous master had already executed. It has then released the
+     * lock of the next writer, and the proxy keeps waiting for that writer.
      */
     void ended(Request end) {
         long chunkId = Messages.endedChunk(end.packet);
@@ -218,7 +232,10 @@ final class InheritedLocks {
         }
     }
 
-    /** An append by the lock's owner would end beyond the length that the preceding write had logged. */
+    /**
+     * Returns whether the request ends an earlier append, and not the write that holds this lock. An append by the
+     * lock's owner would end beyond the file length that the preceding write has logged.
+     */
     private static boolean isRepeated(Packet end, Lock lock) {
         return Messages.writeResult(end) == Messages.WriteResult.APPENDED
                 && Messages.endedLength(end) <= lock.write.previousLength();
@@ -239,8 +256,8 @@ final class InheritedLocks {
      * Drops the possible owners and the locks that have timed out.
      *
      * @param registration the progress of chunk registration. Until it has finished, a lock is kept unless it blocks a
-     *     request: the master deletes a new chunk that is unlocked and unregistered (chunks.c, chunk_fileloop_task),
-     *     although its owner may request it again
+     *     request. The reason is that the master deletes a new chunk that is unlocked and unregistered (chunks.c,
+     *     chunk_fileloop_task), although its owner may request it again
      * @return the locks that should be unlocked now
      */
     List<Lock> expire(Sessions sessions, Registration.Progress registration, long now) {
@@ -269,7 +286,11 @@ final class InheritedLocks {
         return due;
     }
 
-    /** Nothing would fence the owner of a shared chunk: it would change the snapshot, and lose its own data. */
+    /**
+     * Returns whether the proxy may stop waiting for the owner early. It must not while the owner holds the lock of a
+     * chunk that a snapshot shares. Nothing would stop that owner from writing, so it would change the snapshot and
+     * lose its own data.
+     */
     private static boolean mayTimeOut(Lock lock) {
         return canBeFenced(lock) || lock.state == State.RELEASED || !lock.write.isLocated();
     }
@@ -286,7 +307,10 @@ final class InheritedLocks {
         return !lock.shared;
     }
 
-    /** The master may replicate an unlocked chunk at once, and that copy would lack the owner's later data. */
+    /**
+     * Returns whether no session can own the lock any more. An earlier unlock is unsafe: the master may replicate an
+     * unlocked chunk at once, and that copy would lack the data that the owner writes later.
+     */
     private static boolean mayUnlock(Lock lock) {
         return lock.possibleOwners.isEmpty();
     }
@@ -297,7 +321,10 @@ final class InheritedLocks {
                 .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
     }
 
-    /** Like {@link #affects}, but ignores the sessions that had left before a lock was granted. */
+    /**
+     * Returns whether appends to the file must wait for the owner of an inherited lock. Unlike {@link #affects}, this
+     * ignores the sessions that had disconnected before the lock was granted.
+     */
     boolean delaysAppends(long inode, Sessions sessions) {
         return awaitedLocks(inode, sessions).findAny().isPresent();
     }
@@ -307,8 +334,9 @@ final class InheritedLocks {
     }
 
     /**
-     * A session that had left before the grant does not own the lock. It stays a possible owner nevertheless, because
-     * MooseFS 3 does not log its reconnection.
+     * Returns whether one of the possible owners was still connected when the lock was granted. A session that had
+     * disconnected earlier is unlikely to own the lock. It cannot be ruled out, because MooseFS 3 does not log
+     * reconnections.
      */
     private static boolean hasLikelyOwner(Lock lock, Sessions sessions) {
         long grantedAt = lock.expiresAt - ChunkLocks.LOCK_TIMEOUT;
@@ -317,15 +345,19 @@ final class InheritedLocks {
     }
 
     /**
-     * Returns whether each awaited lock of the file certainly belongs to an absent session. A connected owner can stay
-     * silent for a minute, while it sends its buffered data to the chunkservers.
+     * Returns whether all locks that delay appends to the file can only belong to absent sessions. A connected session
+     * is not ruled out by its silence: it may send its buffered data to the chunkservers for a minute without a request
+     * to the master.
      */
     boolean awaitsOnly(Predicate<Long> isAbsent, long inode, Sessions sessions) {
         return awaitedLocks(inode, sessions)
                 .allMatch(lock -> lock.possibleOwners.stream().allMatch(isAbsent));
     }
 
-    /** Returns when the awaited writes to the file have certainly been aborted; {@code now} if there are none. */
+    /**
+     * Returns the time by which the owners of the file's inherited locks have certainly aborted their writes. Returns
+     * {@code now} if no such lock delays appends.
+     */
     long writesAbortedAt(long inode, Sessions sessions, long now) {
         return now
                 + awaitedLocks(inode, sessions)

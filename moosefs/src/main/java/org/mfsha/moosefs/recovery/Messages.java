@@ -46,7 +46,9 @@ final class Messages {
     /** CHUNKLOST, NOCHUNKSERVERS, NOSPACE, CSNOTPRESENT and EAGAIN: these depend on which chunks are registered. */
     private static final Set<Integer> PREMATURE_STATUSES = Set.of(8, 12, NOSPACE, 43, 45);
 
-    /** EPERM, ENOENT, INDEXTOOBIG, NOCHUNK, IO, EROFS and QUOTA. */
+    /**
+     * The errors after which mfsmount does not retry a write: EPERM, ENOENT, INDEXTOOBIG, NOCHUNK, IO, EROFS and QUOTA.
+     */
     private static final Set<Integer> FATAL_WRITE_STATUSES = Set.of(1, 3, 10, 13, 22, 33, 34);
 
     /** SUSTAINED_INODES (old and new), AMTIME_INODES, OPDATA and WFLAGS have neither a message id nor a reply. */
@@ -80,7 +82,10 @@ final class Messages {
         }
     }
 
-    /** Returns whether the proxy interprets requests of this type, and mfsmaster refuses them on a read-only export. */
+    /**
+     * Returns whether this is one of the modifying requests that the proxy interprets. mfsmaster refuses them on a
+     * read-only export.
+     */
     static boolean needsWriteAccess(int type) {
         return switch (type) {
             case WRITE_CHUNK, WRITE_CHUNK_END, APPEND_SLICE, TRUNCATE, REPAIR, SNAPSHOT, CREATE -> true;
@@ -167,24 +172,27 @@ final class Messages {
         return buffer(end).getLong(4);
     }
 
-    /** Returns the position in a WRITE_CHUNK_END. Before 3.0.74 it has no index, so the negated chunk id is used. */
+    /**
+     * Returns the inode and chunk index in a WRITE_CHUNK_END. Clients before 3.0.74 send no index, so the negated chunk
+     * id takes its place.
+     */
     static Slot endedSlot(Packet end) {
         return new Slot(inode(end), end.payload().length >= 29 ? u32(end, 16) : -endedChunk(end));
     }
 
-    /** What the end of a write shows about data at the end of the file. */
+    /** What a WRITE_CHUNK_END shows about the client's buffered data at the end of the file. */
     enum WriteResult {
         /** The write has stored the file's last byte. */
         APPENDED,
-        /** The client has data beyond the file's length left, and will retry. */
+        /** The client still has data beyond the file's length, and will retry the write. */
         FAILED,
         UNKNOWN
     }
 
     /**
-     * Interprets {@code id:32 chunk:64 inode:32 index:32 length:64 flags:8 [offset:32 size:32]}. The length covers the
-     * data that was stored, and is 0 if no chunkserver was reached. The range, which MooseFS 3 lacks, covers the data
-     * that was sent (writedata.c, write_worker).
+     * Returns the result of a write from its WRITE_CHUNK_END, which is {@code id:32 chunk:64 inode:32 index:32
+     * length:64 flags:8 [offset:32 size:32]}. The length covers the data that was stored, and is 0 if no chunkserver
+     * was reached. The offset and size cover the data that was sent; MooseFS 3 omits them (writedata.c, write_worker).
      */
     static WriteResult writeResult(Packet end) {
         if (end.payload().length < 37) {
@@ -203,8 +211,8 @@ final class Messages {
     }
 
     /**
-     * Returns whether the sender of a WRITE_CHUNK_END may retry its write even after an error. It does if it has
-     * reached no chunkserver, and then sends the length 0 (writedata.c, write_worker).
+     * Returns whether the sender of a WRITE_CHUNK_END may retry its write even if the reply is an error. A client does
+     * so if it has reached no chunkserver, which it shows by sending the length 0 (writedata.c, write_worker).
      */
     static boolean mayIgnoreReply(Packet end) {
         return end.payload().length < 29 || endedLength(end) == 0;
@@ -224,7 +232,10 @@ final class Messages {
                         .array());
     }
 
-    /** Removes the index from a WRITE_CHUNK_END. The master then announces only a new length. */
+    /**
+     * Removes the chunk index from a WRITE_CHUNK_END. The master then notifies the other mounts only of a new file
+     * length, and not of a changed chunk.
+     */
     static Packet withoutNotification(Packet end) {
         return new Packet(
                 WRITE_CHUNK_END,

@@ -46,8 +46,10 @@ final class MissedInvalidations {
     }
 
     /**
-     * Returns the message to send for a WRITE_CHUNK_END. If it is resent after another write has duplicated its chunk,
-     * the master would direct the other mounts to the snapshot's chunk (matoclserv.c, matoclserv_fuse_write_chunk_end).
+     * Returns the WRITE_CHUNK_END to forward to the master. The request may be a resent one whose chunk a later write
+     * has replaced by a duplicate, so that only a snapshot has the old chunk. In that case, the chunk index is removed.
+     * The master would otherwise direct the other mounts to the snapshot's chunk (matoclserv.c,
+     * matoclserv_fuse_write_chunk_end).
      */
     Packet forwardEnd(Packet end) {
         boolean replaced = chunks.getOrDefault(Messages.endedSlot(end), 0L) > Messages.endedChunk(end);

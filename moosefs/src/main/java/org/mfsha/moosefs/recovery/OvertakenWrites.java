@@ -11,21 +11,27 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * Fails the older writes of a mount that reconnects after another mount has appended to the file. Both may have the
  * same offsets, so these writes would silently overwrite the newer appends. Not thread-safe.
  *
- * <p>A mount reports an error for a chunk request at the file's next write, fsync or close, and discards all buffered
- * data of the file (writedata.c, write_job_end). The data that it sends under an old lock does no harm: the appender
- * either takes that lock over, which fences its owner, or waits for it ({@link InheritedLocks}).
+ * <p>The proxy replies to the mount's chunk request with EIO. The mount then discards all buffered data of the file,
+ * and reports the error at the next write, fsync or close (writedata.c, write_job_end).
+ *
+ * <p>Data that the mount sends to the chunkservers under a lock of the previous master does no harm. The new appender
+ * either waits for that lock, or takes it over, after which the chunkservers reject the former owner's data
+ * ({@link InheritedLocks}).
  */
 final class OvertakenWrites {
-    /** Bounds memory use. Further files wait for the timeouts, and are not protected afterwards. */
+    /**
+     * Bounds memory use. Appends to further files wait for absent mounts until the timeouts expire. If such a mount
+     * returns later, its older writes to those files are not failed.
+     */
     private static final int MAX_FILES = 16_384;
 
     private static final long RETRY_WINDOW = MooseConstants.MAX_RETRY_SLEEP.toNanos() + BufferedWrites.FOLLOW_UP_WINDOW;
 
     /**
-     * The first append to a file while one of its sessions was absent.
+     * Records the first append to a file that was admitted while a session that had the file open was absent.
      *
-     * @param sessionsPresent the size of {@link #arrivals} at that time
-     * @param early whether the append did not wait for the owners of the file's locks either
+     * @param sessionsPresent how many sessions had reconnected at that time. Those that reconnect later were overtaken
+     * @param early whether the append also skipped the wait for the owners of the file's chunk locks
      */
     private record Overtaking(int sessionsPresent, boolean early) {}
 
@@ -36,10 +42,13 @@ final class OvertakenWrites {
     private final ChunkLocks locks;
     private final Map<Long, Overtaking> files = new HashMap<>();
 
-    /** By session of the previous master, how many others had reconnected before it. */
+    /** For each session of the previous master that has reconnected, the number of sessions that did so before it. */
     private final Map<Long, Integer> arrivals = new HashMap<>();
 
-    /** Until when a mount that has ignored an error may request its chunk again. */
+    /**
+     * For each mount and file whose WRITE_CHUNK_END was failed, the time until which the mount may still retry the
+     * write. That retry must fail too.
+     */
     private final Map<Writer, Long> retries = new HashMap<>();
 
     private long ownersGoneAt;
@@ -58,7 +67,10 @@ final class OvertakenWrites {
         }
     }
 
-    /** Records that the master has the reservations of these sessions, so that no append can overtake them. */
+    /**
+     * Records that a switchover has copied the append reservations of these sessions to the new master. They count as
+     * present, because no new append can get their offsets.
+     */
     void reservationsCarriedOver(Set<Long> ofSessions) {
         ofSessions.forEach(this::arrived);
     }
@@ -68,12 +80,12 @@ final class OvertakenWrites {
         return !arrivals.containsKey(session);
     }
 
-    /** Returns whether an append to the file can be recorded. */
+    /** Returns whether the file is already tracked, or can be without exceeding {@link #MAX_FILES}. */
     boolean hasRoomFor(long inode) {
         return files.size() < MAX_FILES || files.containsKey(inode);
     }
 
-    /** Records that a reservation is being forwarded. */
+    /** Records that the proxy forwards a request for an append offset in the file. */
     void appended(long inode) {
         if (!files.containsKey(inode)
                 && hasRoomFor(inode)
@@ -83,7 +95,8 @@ final class OvertakenWrites {
     }
 
     /**
-     * Records that the file's appends no longer wait for earlier writes, which therefore must all fail.
+     * Records that an append to the file is admitted before the writes of absent mounts have ended or timed out. Those
+     * writes must fail from now on.
      *
      * @param writesAbortedAt when the owners of the file's inherited locks have certainly stopped writing
      */
@@ -143,7 +156,10 @@ final class OvertakenWrites {
         retries.values().removeIf(until -> now - until >= 0);
     }
 
-    /** Returns whether a write may yet have to be failed, although its lock is no longer awaited. */
+    /**
+     * Returns whether the proxy must keep running, because an overtaken mount may still end or retry a write that has
+     * to fail.
+     */
     boolean awaitsWrites(long now) {
         return now - ownersGoneAt < 0 || !retries.isEmpty();
     }

@@ -31,7 +31,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
  */
 public final class RecoveryPolicy {
-    /** How long clients are awaited after registration. Exceeds a chunk's repair followed by a lock's timeout. */
+    /**
+     * The longest time for which the proxy waits for clients after registration. It is longer than the repair of a
+     * chunk followed by the timeout of a chunk lock.
+     */
     static final long TIMEOUT = ChunkRepair.TIMEOUT + 2 * ChunkLocks.LOCK_TIMEOUT;
 
     private final InheritedState inherited;
@@ -101,9 +104,11 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Records the sessions that left while the previous master was serving, each with the time since. No append or
-     * truncation waits for them, and they are not reported. The recovery still gives them time to reconnect, so that it
-     * can fail their resent requests and overtaken writes.
+     * Records the sessions that disconnected while the previous master was still serving. No append or truncation waits
+     * for them, and they are not reported. The recovery still gives them time to reconnect, so that it can fail their
+     * resent requests and overtaken writes.
+     *
+     * @param disconnectedFor for each such session, how long ago it disconnected
      */
     public void sessionsDeparted(Map<Long, Duration> disconnectedFor, long now) {
         disconnectedFor.forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
@@ -114,7 +119,10 @@ public final class RecoveryPolicy {
         resent.repliesDelivered();
     }
 
-    /** Returns what {@link ResentRequests} has failed, or could not cover, so far. */
+    /**
+     * Returns the requests that {@link ResentRequests} has failed so far, and the sessions that it could not check
+     * because they did not reconnect.
+     */
     public ResendReport resendReport(long now) {
         return resent.report(now);
     }
@@ -291,7 +299,10 @@ public final class RecoveryPolicy {
         scheduler.overtaken.suspended(step);
     }
 
-    /** Returns whether the master would now reply correctly to every request without the proxy, or the time is up. */
+    /**
+     * Returns whether the proxy is no longer needed. That is the case when the master would reply correctly to every
+     * request, or when {@link #TIMEOUT} has passed since the end of registration.
+     */
     public boolean isRecovered(long now) {
         return scheduler.registration().settled()
                 && (now - deadline >= 0 || (chunkRepair.isEmpty() && !awaitsClients(now)));
@@ -307,7 +318,8 @@ public final class RecoveryPolicy {
                 || rolledBack.awaited(now).findAny().isPresent()
                 || scheduler.overtaken.awaitsWrites(now)
                 || scheduler.delaysWriteEnd()
-                // After the handover, a successor would not learn how long this write sleeps if it fails again.
+                // The proxy must see the result of a resent write. Otherwise it could not report to the next leader how
+                // long the client sleeps before another retry (see unresolvedOutage).
                 || clients.stream().anyMatch(RecoveryPolicy::hasResentWrite)
                 || awaitsResends(now);
     }
@@ -321,7 +333,8 @@ public final class RecoveryPolicy {
     }
 
     private Stream<Long> awaitedSessions() {
-        // A mount without open files is awaited only once it has reconnected. It may yet resend a removal.
+        // The proxy does not wait for a mount without open files to reconnect. If it has reconnected, the proxy does
+        // wait for its resent requests, because one of them may be a removal.
         Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
         Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
@@ -330,8 +343,9 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Returns how much a successor must add to its own outage if this master fails now. Requests that were resent
-     * before, or have yet to be resent, will sleep for longer than new ones.
+     * Returns the time that the next leader must add to the length of the outage if this master fails now. A client
+     * sleeps longer after each failed attempt. A request that is still unanswered from the previous outage will
+     * therefore be resent later than the next outage alone would suggest.
      */
     public Duration unresolvedOutage(long now) {
         Stream<Long> resending = Stream.concat(
@@ -406,7 +420,11 @@ public final class RecoveryPolicy {
         return resentCreates.resolved();
     }
 
-    /** A client can hide the reply that has created its session, for example by disconnecting before it arrives. */
+    /**
+     * Returns whether the session is treated as read-only. A session that the new master has created is writable only
+     * if the proxy has seen that in the master's reply. A client could otherwise hide that it is read-only, for example
+     * by disconnecting before the reply arrives.
+     */
     private boolean isReadOnly(long session) {
         return readOnlyBySession.getOrDefault(
                 session, inherited.readOnlySessions().contains(session) || inherited.isNewSession(session));
@@ -443,8 +461,9 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * A malformed request is left to the master, which may be a later version that understands it. So is one that the
-     * master will refuse, which must not affect other sessions.
+     * Classifies a request. Two kinds are forwarded without interpretation. A malformed request may be valid for a
+     * later version of the master. A modifying request of a read-only session will be refused by the master, and must
+     * not delay other sessions.
      */
     private Request interpret(Client client, Packet packet, long now) {
         if (!Messages.isWellFormed(packet) || (client.isReadOnly() && Messages.needsWriteAccess(packet.type()))) {
@@ -459,8 +478,10 @@ public final class RecoveryPolicy {
                     || sessions.isCatchingUp(session, now)
                     || bufferedWrites.awaitsRetry(Messages.inode(packet));
         } else if (packet.type() == Messages.WRITE_CHUNK_END && !locks.isHeld(session, Messages.endedChunk(packet))) {
-            // The master does not check which session ends a write, so this request must not overlap another session's
-            // lock on the chunk, nor a request whose lock the master may have set before it replies.
+            // The master does not check which session ends a write, so this request would release any lock on the
+            // chunk. It must therefore wait while another session holds the lock. It must also wait while another
+            // request for the chunk is in flight, because the master may already have locked the chunk for that
+            // request.
             long chunkId = Messages.endedChunk(packet);
             slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
             if (slot.isEmpty() && inheritedLocks.areAllLocated()) {

@@ -43,8 +43,8 @@ public final class Registration {
     private static final long ESTIMATE_LIFETIME = Duration.ofSeconds(6).toNanos();
 
     /**
-     * An estimate is at most this multiple of the time for which the rate was measured. The first copies arrive much
-     * more slowly than the others, and some of the missing ones may not exist.
+     * The remaining time is estimated only if it is at most this multiple of the time for which the rate was measured.
+     * The first copies arrive much more slowly than the others, and some of the missing ones may not exist.
      */
     private static final int MAX_EXTRAPOLATION = 4;
 
@@ -101,7 +101,10 @@ public final class Registration {
     private int expected;
     private boolean absent = true;
 
-    /** mfsmaster does not always report a scan, and may then delete copies (docs/reference/moosefs-defects.md). */
+    /**
+     * Whether copies are missing while a connected chunkserver reports no disks, which suggests that it is scanning
+     * them. mfsmaster does not always report a scan, and may then delete copies (docs/reference/moosefs-defects.md).
+     */
     private boolean scanning;
 
     private int maxConnected;
@@ -239,7 +242,8 @@ public final class Registration {
         if (finished) {
             return Optional.of(Duration.ZERO);
         }
-        // The copies of an absent chunkserver are expected too, but will not be registered.
+        // No estimate is possible while a chunkserver is absent: its copies count as expected, but will not be
+        // registered.
         if (absent || stalledFor(now) >= ESTIMATE_LIFETIME) {
             return Optional.empty();
         }

@@ -51,7 +51,10 @@ final class Request {
         forwardedAt = now;
     }
 
-    /** Sends the request, or a query with its id, to the master. */
+    /**
+     * Sends a message with this request's id to the master: either the request itself, or a query that the proxy makes
+     * on its behalf.
+     */
     void send(Packet message) {
         inFlight = true;
         client.endpoint.toMaster(message);
@@ -61,7 +64,7 @@ final class Request {
         inFlight = false;
     }
 
-    /** Returns when the request itself was last forwarded. Queries with its id do not count. */
+    /** Returns when the request itself was last forwarded. Queries that the proxy makes on its behalf do not count. */
     long forwardedAt() {
         return forwardedAt;
     }

@@ -23,7 +23,7 @@ import org.mfsha.moosefs.wire.Packet;
 final class RequestScheduler {
     /**
      * How long a truncation waits for the other sessions that have the file open. The master announces the new length
-     * only to connected clients, and a client whose first reconnection failed sleeps first.
+     * only to connected clients. The time covers the sleep of a client whose first attempt to reconnect has failed.
      */
     static final long INVALIDATION_TIMEOUT =
             MooseConstants.RECONNECT_INTERVAL.plusMillis(500).toNanos();
@@ -35,8 +35,8 @@ final class RequestScheduler {
     static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
 
     /**
-     * How many appends of one mount wait for an absent mount. Each occupies one of the mount's ten threads (libfuse
-     * 3.12 and later, fuse_loop_mt.c), and its other operations need the rest.
+     * The maximum number of appends of one mount that wait for an absent mount. Each occupies one of the mount's ten
+     * threads (libfuse 3.12 and later, fuse_loop_mt.c), and its other operations need the rest.
      */
     static final int MAX_WAITING_APPENDS = 7;
 
@@ -96,7 +96,7 @@ final class RequestScheduler {
         }
     }
 
-    /** Delays a request that got a premature reply. */
+    /** Schedules the retry of a request whose reply is wrong only because chunks are not registered yet. */
     void retryLater(Request request, Packet reply, long now) {
         request.attempts.refused(Messages.status(reply), registration, pacingTurn, now);
         delay(request);
@@ -145,7 +145,10 @@ final class RequestScheduler {
                         || request.type == Messages.CHECK);
     }
 
-    /** Returns whether the end of a write waits. After a handover, it would release another session's lock. */
+    /**
+     * Returns whether a WRITE_CHUNK_END is waiting in the proxy. The handover must not start then: the client would
+     * resend it directly to the master, where it would release another session's lock.
+     */
     boolean delaysWriteEnd() {
         return delayed.stream().anyMatch(request -> request.type == Messages.WRITE_CHUNK_END);
     }
@@ -231,7 +234,8 @@ final class RequestScheduler {
                         || inheritedLocks.hasTimedOut(inode, now)
                         || bufferedWrites.hasTimedOut(inode)
                         || inherited.openers(inode).stream().anyMatch(session -> isAbsent(session, now)))) {
-            // Prefers an absent mount, then another connected one.
+            // Chooses the session to name in the report. A mount that has been absent since the takeover is the most
+            // likely to have lost appends, followed by a connected mount other than the appender.
             Comparator<Long> likelihood = Comparator.<Long, Boolean>comparing(sessions::hasDeparted)
                     .thenComparing(sessions::isConnected)
                     .thenComparing(session -> session == appender);
@@ -265,7 +269,7 @@ final class RequestScheduler {
                 && (isSettled(request, now) || mustOvertake(request, now));
     }
 
-    /** Returns whether no write from before the takeover is awaited in the file of this reservation. */
+    /** Returns whether this append need not wait for any write to its file from before the takeover. */
     private boolean isSettled(Request request, long now) {
         long inode = Messages.inode(request.packet);
         return hasAllReservations(inode) || overtaken.wasAppendedEarly(inode) || hasFinalLength(request, now);
@@ -323,7 +327,8 @@ final class RequestScheduler {
         request.forwarded(now);
         request.attempts.forwarded(registration);
         Packet packet = request.packet;
-        // A read in flight excludes writers, which a read-only session must not be able to do.
+        // Writes to a chunk wait while a recorded read of it is in flight. A read-only session must not be able to
+        // delay writers, so its reads are not recorded.
         if (!request.client.isReadOnly()) {
             request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         }

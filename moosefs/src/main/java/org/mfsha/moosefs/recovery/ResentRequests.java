@@ -21,13 +21,20 @@ import org.mfsha.moosefs.takeover.RecentChanges.Operation;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Fails the requests that may have been executed already, and whose second execution would do silent damage. A resent
- * request looks like a new one, so the reply is never a success. Not thread-safe.
+ * Fails the requests that may have been executed already, and whose second execution would do silent damage. The proxy
+ * cannot be sure that the request was executed, so it never replies with a success. Not thread-safe.
  *
- * <p>A request may be a resent one if it matches one of the {@link RecentChanges}, arrives while its session is
- * resending, and is the first with its message id on the connection: the id names a thread, which waits for the reply
- * (mastercomm.c, fs_sendandreceive). The kernel also serializes a mount's changes to a directory, so an earlier request
- * for the same name proves that none is waiting to be resent.
+ * <p>A request counts as possibly resent if all of the following are true:
+ *
+ * <ul>
+ *   <li>It matches one of the {@link RecentChanges}.
+ *   <li>It arrives shortly after its session has reconnected, while the mount may still be resending requests.
+ *   <li>It is the first request with its message id on the connection. The id names a thread, which sends nothing else
+ *       until it has its reply (mastercomm.c, fs_sendandreceive).
+ * </ul>
+ *
+ * <p>The kernel also serializes a mount's changes to a directory. If the mount has already sent another change of the
+ * same name on this connection, no request for that name is waiting to be resent.
  *
  * <p>A lookup proves nothing, because the kernel revalidates a name without the directory's lock. However, the kernel
  * looks a file up before it removes or renames it. Such lookups are therefore delayed until the session has resent its
@@ -40,10 +47,16 @@ final class ResentRequests {
     /** Bounds the message ids that are recorded for each connection, and the interrupted operations. */
     private static final int MAX_TRACKED = 1_024;
 
-    /** Bounds the memory for each removed name. Further sessions count as not having used it. */
+    /**
+     * The maximum number of sessions that are recorded for each removed name in {@link #users}. Further sessions count
+     * as not having used the name.
+     */
     private static final int MAX_USERS = 16;
 
-    /** Bounds the memory for each connection. Further exchanges can fail once for each thread. */
+    /**
+     * The maximum number of failed exchanges that are recorded for each connection. An exchange that is not recorded
+     * can fail once for each thread of the mount, instead of only once.
+     */
     private static final int MAX_EXCHANGES = 64;
 
     private static final int SYMLINK = 414;
@@ -54,14 +67,17 @@ final class ResentRequests {
     private static final int RENAME = 424;
     private static final int LINK = 426;
 
-    /** TRASH_RECOVER, UNDEL and SNAPSHOT. */
+    /** The requests that can create names which they do not mention: TRASH_RECOVER, UNDEL and SNAPSHOT. */
     private static final Set<Integer> CREATE_TREES = Set.of(382, 458, Messages.SNAPSHOT);
 
     private static final int RENAME_EXCHANGE = 1;
     private static final int ENOENT = 3;
     private static final long MOUNT_ROOT = 1;
 
-    /** What a request would do. */
+    /**
+     * The effect of a request: the exchange or append that it performs, the name that it removes, and the name that it
+     * creates.
+     */
     private record Effect(Optional<Operation> operation, Optional<Name> removes, Optional<Name> creates) {
         static final Effect NONE = of(Optional.empty(), Optional.empty());
 
@@ -93,7 +109,11 @@ final class ResentRequests {
             return !used;
         }
 
-        /** An exchange fails once. The tools bypass the kernel, so several equal appends can be waiting. */
+        /**
+         * Returns whether the operation must fail, and records it. An exchange fails only once, because the kernel lets
+         * only one wait for its reply. {@code mfsappendchunks} bypasses the kernel, so several equal requests can be
+         * waiting, and each of them fails.
+         */
         boolean fails(Operation operation) {
             return operation instanceof Append || failed.size() >= MAX_EXCHANGES || failed.add(operation);
         }
@@ -107,14 +127,17 @@ final class ResentRequests {
     /** The operations that this master may have executed for a connection that closed before the reply. */
     private final Set<Operation> interrupted = new HashSet<>();
 
-    /** For a removed name that may exist again: the sessions that have created it, or have used it since. */
+    /**
+     * For each removed name that may exist again, the sessions that have created it again or have sent a removal for it
+     * since. A further removal by one of these sessions cannot be a resent one.
+     */
     private final Map<Name, Set<Long>> users = new HashMap<>();
 
     private final Set<Name> exchanged = new HashSet<>();
     private final List<ResendReport.Failure> failures = new ArrayList<>();
     private boolean repliesDelivered;
 
-    /** False after a request that can create names which it does not mention. */
+    /** Whether the proxy knows all names that clients have created. False after one of {@link #CREATE_TREES}. */
     private boolean namesKnown = true;
 
     ResentRequests(RecentChanges changes, Sessions sessions, long now) {
@@ -183,7 +206,10 @@ final class ResentRequests {
         return refusal;
     }
 
-    /** Returns whether a removal or an exchange of the name in this LOOKUP request could fail with EIO now. */
+    /**
+     * Returns whether this LOOKUP must wait until its session has resent its requests. It must if a removal or an
+     * exchange of the same name could be mistaken for a resent one now, and fail with EIO.
+     */
     boolean delaysLookup(Request lookup, long now) {
         long session = lookup.session();
         Connection connection = connections.get(lookup.client);
@@ -231,7 +257,8 @@ final class ResentRequests {
         if (mayBeForeign(name, session)) {
             return fail("removal in inode " + name.directory(), session, display(name));
         }
-        // The master would reply ENOENT too, unless another connection's creation overtook the request.
+        // If no session has created the name again, the proxy replies ENOENT itself. Forwarding is unsafe, because
+        // another connection could create the name just before the master executes this request.
         return users.containsKey(name) ? Optional.empty() : Optional.of(ENOENT);
     }
 

@@ -16,8 +16,9 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * Fails a write to a chunk that the takeover has rolled back. Not thread-safe.
  *
- * <p>Such a write exists only if a chunkserver had the chunk but did not say so. mfsmaster would accept its end without
- * checking that the file has the chunk (filesystem.c, fs_writeend), and {@code fsync} would confirm data that is gone.
+ * <p>Such a write exists only if a chunkserver had created the chunk, but did not answer the takeover's query about it.
+ * mfsmaster would accept its end without checking that the file has the chunk (filesystem.c, fs_writeend), and
+ * {@code fsync} would confirm data that is gone.
  */
 final class RolledBackWrites {
     private static final long MAX_WRITE_NANOS =

@@ -20,7 +20,7 @@ final class Sessions {
 
     private static final long RECONNECT_TIMEOUT = MooseConstants.RECONNECT_TIMEOUT.toNanos();
 
-    /** No reconnection fails during a shorter outage. */
+    /** During an outage that is shorter than this, no attempt of a client to reconnect fails. */
     private static final long RECONNECT_INTERVAL = MooseConstants.RECONNECT_INTERVAL.toNanos();
 
     /** A client that was between two connections at the takeover reconnects after at most one reconnect interval. */
@@ -42,7 +42,10 @@ final class Sessions {
         boolean abandoned;
         int disconnections;
         long firstDisconnectedAt;
-        /** Since when the client's requests may have been failing. A short connection does not reset its backoff. */
+        /**
+         * The time since which the client's requests may have been failing. It is kept across a short connection,
+         * because that does not reset the growing sleep between the client's retries.
+         */
         long disconnectedAt;
 
         long backoff;
@@ -61,7 +64,7 @@ final class Sessions {
     /** The state of every session that has not been seen yet. */
     private final Session absent = new Session();
 
-    /** When each session left that had left before the outage, and has not reconnected. */
+    /** The time of disconnection of each session that disconnected before the outage and has not reconnected. */
     private final Map<Long, Long> departedAt = new HashMap<>();
 
     private long stragglersGoneAt;
@@ -117,7 +120,8 @@ final class Sessions {
         long since = hasDeparted(id) ? now - backoff(id, now) : failingSince(before, now);
         departedAt.remove(id);
         long disconnected = now - since;
-        // n attempts take about n^2 / 2 steps, and the next sleep is n steps.
+        // The client sleeps one RETRY_STEP longer after each failed attempt. After n attempts, about n^2 / 2 steps have
+        // therefore passed, and the next sleep lasts n steps.
         long sleep = Math.min(MAX_SLEEP, (long) Math.sqrt(2.0 * MooseConstants.RETRY_STEP.toNanos() * disconnected));
         var session = new Session();
         session.connected = true;
@@ -147,7 +151,10 @@ final class Sessions {
         put(id, session);
     }
 
-    /** Extends the timeouts that had not expired before the suspension. */
+    /**
+     * Extends the timeouts for clients by a period in which they could not reach the master. Timeouts that had already
+     * expired stay expired.
+     */
     void suspended(Suspension suspension) {
         absent.goneAt = suspension.extend(absent.goneAt, RECONNECT_TIMEOUT);
         stragglersGoneAt = suspension.extend(stragglersGoneAt, STRAGGLER_TIMEOUT);
@@ -162,7 +169,10 @@ final class Sessions {
         lastSuspension = Optional.of(suspension);
     }
 
-    /** A client that loses its connection in a suspension, or just after it, has been failing since its start. */
+    /**
+     * Returns the time since which the session's requests may have been failing. If the client loses its connection
+     * during or just after a {@link Suspension}, that is the start of the suspension.
+     */
     private long failingSince(Session session, long now) {
         if (!session.connected || session.isCatchingUp(now)) {
             return session.disconnectedAt;
@@ -186,8 +196,9 @@ final class Sessions {
     }
 
     /**
-     * Returns the length of an outage that would make a request sleep as long as the session's resent requests will if
-     * they fail again. Waiting in the proxy does not reset their count of attempts.
+     * Returns how far the sleep between the session's retries has grown, expressed as the length of an outage that
+     * would have the same effect, in nanoseconds. The time that a request waits in the proxy does not reset the
+     * client's count of attempts.
      */
     long backoff(long id, long now) {
         Long leftAt = departedAt.get(id);

@@ -1,15 +1,20 @@
 package org.mfsha.moosefs.recovery;
 
 /**
- * One step of a period in which clients cannot reach the master, or receive its replies. Times are in nanoseconds.
+ * A period in which clients cannot reach the master, or cannot receive its replies. The caller reports the period
+ * repeatedly while it lasts, and each instance describes the step from {@code previousAt} to {@code now}. Times are in
+ * nanoseconds.
  *
  * @param startedAt the start of the period
- * @param previousAt the end of the previous step, or else the start of the period
+ * @param previousAt the time of the previous report, or the start of the period for the first report
  */
 record Suspension(long startedAt, long previousAt, long now) {
     /**
-     * Returns a deadline for a client after this step. Its clock is stopped, so that frequent short suspensions do
-     * not keep it from expiring. After a long one, TCP and the mount retry only after a delay that has grown as well.
+     * Returns the new deadline for a client after this step. An expired deadline is not changed.
+     *
+     * <p>The deadline is postponed by the length of the step instead of being restarted, so that it still expires if
+     * short suspensions are frequent. After a long suspension, TCP and the mount retry only after a long delay. The
+     * client therefore gets at least twice the length of the suspension, up to {@code timeout}.
      *
      * @param timeout the most time that the client can need from now
      */

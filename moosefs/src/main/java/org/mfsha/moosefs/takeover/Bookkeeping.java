@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.mfsha.moosefs.files.ChangelogOperation;
 
 /**
- * Recognizes the lost entries that are not changes by a client: {@link TakeoverEntries}, and mfsmaster's own entries of
- * the same kinds. Stateless.
+ * Filters the list of entries that were lost in a failover, so that the operator sees only the changes that clients
+ * made. It removes {@link TakeoverEntries}, and mfsmaster's own entries of the same kinds. Stateless.
  */
 public final class Bookkeeping {
     private static final Set<String> OPERATIONS =
@@ -34,13 +34,16 @@ public final class Bookkeeping {
 
     private Bookkeeping() {}
 
-    /** A {@link LostChange} keeps the name, because its operation may be unknown. */
+    /**
+     * Returns the names of the operations. A {@link LostChange} stores only a name, because its operation may be
+     * unknown to mfsha.
+     */
     private static Set<String> names(ChangelogOperation... operations) {
         return Stream.of(operations).map(ChangelogOperation::name).collect(Collectors.toUnmodifiableSet());
     }
 
     /**
-     * Returns the changes without such entries.
+     * Returns only the changes that clients made.
      *
      * @param changes in version order; they may start within an {@link InodeReservation}
      */
@@ -56,7 +59,10 @@ public final class Bookkeeping {
         return kept;
     }
 
-    /** Removes the reservation at the end of the list. All of its entries have the same time. */
+    /**
+     * Removes the entries of one {@link InodeReservation} from the end of the list, back to the creation of its
+     * directory. All of these entries have the given timestamp.
+     */
     private static void removeReservation(List<LostChange> changes, long seconds) {
         boolean complete = false;
         while (!complete

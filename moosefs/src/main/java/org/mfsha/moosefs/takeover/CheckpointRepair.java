@@ -22,11 +22,12 @@ import org.mfsha.moosefs.takeover.FileLocks.Owner;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
- * Corrects the records of clients that mfsmaster saves but cannot load, or that break the replay of later entries.
- * Files and directories are never affected. These records are removed:
+ * Corrects a checkpoint's records of open files, locks and sessions. A client can cause records that mfsmaster saves
+ * but cannot load, or that make the replay of later entries fail. Files and directories are never affected. These
+ * records are removed:
  *
  * <ul>
- *   <li>the second record of an open file or of a flock (openfiles.c, of_sync; flocklocks.c, flock_mr_change);
+ *   <li>a duplicate record of an open file or of a flock (openfiles.c, of_sync; flocklocks.c, flock_mr_change);
  *   <li>a lock on a file that its session does not have open (posixlocks.c, posix_lock_cmd);
  *   <li>a POSIX lock with an unknown type, or with a range that is empty or out of order (posix_lock_load).
  * </ul>
@@ -71,8 +72,8 @@ public final class CheckpointRepair {
     }
 
     /**
-     * Replaces a checkpoint atomically with a repaired copy, if it needs one. Other links to the file keep the
-     * original. Otherwise only the sections about clients are read.
+     * Replaces a checkpoint atomically with a repaired copy, if it needs one. Other hard links to the file keep the
+     * original. If no repair is needed, only the sections about clients are read.
      *
      * @return the names of the sections that were repaired
      */
@@ -93,7 +94,7 @@ public final class CheckpointRepair {
         return repaired;
     }
 
-    /** Returns the sessions that have open files but no record. */
+    /** Returns the sessions that have open files in the checkpoint, but no record in its section SESS. */
     private List<Long> closedSessions() throws IOException {
         if (checkpoint
                 .section("SESS")
@@ -130,7 +131,10 @@ public final class CheckpointRepair {
                 || openFiles.isOpen(lock.value("session"), lock.value("inode"));
     }
 
-    /** The flocks of a file are consecutive. */
+    /**
+     * Returns whether a flock is on an open file and is not a duplicate. The checkpoint lists the flocks of a file
+     * consecutively, so only the current file's owners are remembered.
+     */
     private boolean isValidFlock(Fields record) {
         if (record.value("inode") != flockInode || flockOwners.size() >= FileLocks.MAX_LOCKS) {
             flockInode = record.value("inode");
@@ -139,7 +143,10 @@ public final class CheckpointRepair {
         return mayBeOpen(record) && flockOwners.add(owner(record));
     }
 
-    /** The ranges of an owner in a file are consecutive. */
+    /**
+     * Returns whether mfsmaster can load a POSIX lock. The checkpoint lists an owner's ranges in a file consecutively,
+     * so the order is checked against the previous record only.
+     */
     private boolean isValidPosixLock(Fields record) {
         long start = record.value("start");
         var range = new Range(record.value("inode"), owner(record), record.value("end"), record.value("kind"));
@@ -193,7 +200,8 @@ public final class CheckpointRepair {
         int counters = Short.toUnsignedInt(header.getShort(Integer.BYTES));
         ByteBuffer record = ByteBuffer.allocate(DISCONNECTED_OFFSET + Integer.BYTES + 2 * Integer.BYTES * counters)
                 .put(FLAGS_OFFSET, (byte) MooseConstants.READ_ONLY_SESSION)
-                .putInt(DISCONNECTED_OFFSET, 1); // In 1970, so a master that serves deletes the session.
+                // A time in 1970, so the session expires as soon as this master serves.
+                .putInt(DISCONNECTED_OFFSET, 1);
         out.writeLong(section.lengthBytes() + (long) sessions.size() * record.capacity());
         out.write(header.array());
         for (long session : sessions) {

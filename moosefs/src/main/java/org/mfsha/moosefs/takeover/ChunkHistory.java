@@ -23,9 +23,9 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * Finds the chunk that a file had before a {@link ChunkOperation} replaced it. The entry of the operation names only
  * the new chunk. Not thread-safe.
  *
- * <p>The search follows the position in the file through the changelog. It reads the recent entries first, then older
- * ones, and then the checkpoint. A snapshot or {@code mfsappendchunks} does not log the chunks that it gives to a file.
- * Only for such a file, mfsmaster has to restore the metadata.
+ * <p>The search looks for the last change of the same chunk index in the same file. It reads the recent entries first,
+ * then older ones, and then the checkpoint. A snapshot or {@code mfsappendchunks} does not log the chunks that it gives
+ * to a file. For such a file, the search must let mfsmaster restore a copy of the metadata, which is slow.
  */
 final class ChunkHistory {
     /** The number of entries before the first operation that {@link #searchRecentEntries} reads. */
@@ -37,14 +37,16 @@ final class ChunkHistory {
     private final Set<Long> lostEntries = new HashSet<>();
     private final Map<ChunkOperation, Trace> traces = new HashMap<>();
 
-    /** What the entries that were read show about the position of one operation. */
+    /** The history of the chunk index that one operation has changed, as far as the entries that were read show it. */
     static final class Trace {
         private final ChunkOperation operation;
 
-        /** The chunk at the position as of the last entry; 0 for a hole. */
+        /**
+         * The id of the chunk at that index after the entries read so far; 0 for a hole, and empty if it is unknown.
+         */
         private OptionalLong current = OptionalLong.empty();
 
-        /** The file is known not to have been deleted before this time. */
+        /** The latest changelog timestamp at which the file is known to have existed. */
         private long aliveAtSeconds = Long.MAX_VALUE;
 
         /** Whether the inode number may have become free, so that a snapshot can use it for a new file. */
@@ -57,15 +59,19 @@ final class ChunkHistory {
         boolean previousChanged;
 
         /**
-         * Whether the previous chunk may have lost its last file afterwards. mfsmaster then deletes its copies, and
-         * logs that only later, or never while a chunkserver is absent (chunks.c, CHUNKDEL).
+         * Whether a later entry may have removed the previous chunk from the last file that had it. mfsmaster then
+         * deletes its copies. The changelog cannot rule that out, because mfsmaster logs CHUNKDEL only later, and not
+         * at all while a chunkserver is absent (chunks.c).
          */
         boolean previousMayBeUnused;
 
         /** Whether a snapshot or {@code mfsappendchunks} may have given the new chunk to further files. */
         boolean mayBeShared;
 
-        /** Whether the file may have lost the new chunk, or may have been closed and deleted at some time since. */
+        /**
+         * Whether the new chunk may no longer be in the file. A later entry may have replaced it, or the file may have
+         * been closed and deleted.
+         */
         boolean mayBeDetached;
 
         private Trace(ChunkOperation operation) {
@@ -90,7 +96,8 @@ final class ChunkHistory {
         }
 
         private void follow(ParsedEntry entry) throws MetadataException {
-            aliveAtSeconds = Math.min(aliveAtSeconds, entry.timestampSeconds()); // The clock may be set back.
+            // The master's clock may have been set back.
+            aliveAtSeconds = Math.min(aliveAtSeconds, entry.timestampSeconds());
             boolean namesFile = switch (entry.operation().onChunks()) {
                 case WRITE, TRUNCATE, ROLL_BACK, DETACH, SET_LENGTH, REPAIR -> entry.number(0) == operation.inode();
                 case NONE, UNLOCK, ADD, DELETE, SKIP_IDS, SHARE, SET_VERSION, CHUNKSERVER -> false;
@@ -120,7 +127,10 @@ final class ChunkHistory {
             mayBeFree = false;
         }
 
-        /** Returns the chunk that an entry for the file puts at the position; empty if it leaves it unchanged. */
+        /**
+         * Returns the chunk that an entry for this file puts at the operation's index: 0 for a hole, or empty if the
+         * entry leaves that index unchanged.
+         */
         private OptionalLong chunkAfter(ParsedEntry entry) throws MetadataException {
             OnChunks effect = entry.operation().onChunks();
             if (effect == OnChunks.SET_LENGTH) {
@@ -154,7 +164,8 @@ final class ChunkHistory {
                     entry.number(0) == operation.inode() && chunkAfter(entry).isPresent();
                 case NONE, UNLOCK, ADD, DELETE, SKIP_IDS, SHARE, SET_VERSION, CHUNKSERVER -> false;
             };
-            // mfsappendchunks replaces the chunks beyond the length. A mount can report a deleted file as open.
+            // mfsappendchunks replaces the chunks beyond the file's length. A later ACQUIRE means that the file may
+            // have been closed and deleted in between, because a mount can report even a deleted file as open.
             mayBeDetached |= (entry.operation().onFiles() == OnFiles.APPEND && entry.number(0) == operation.inode())
                     || (entry.operation().onOpenFiles() == OnOpenFiles.OPEN && entry.number(1) == operation.inode());
         }
@@ -167,7 +178,10 @@ final class ChunkHistory {
         this.source = source;
     }
 
-    /** Records that an operation has not changed its chunk, which may be another operation's previous chunk. */
+    /**
+     * Makes the searches skip an operation whose command no chunkserver has executed. Its entry would otherwise count
+     * as a change of its chunk, which may be the chunk that another operation has replaced.
+     */
     void ignoreAsLost(ChunkOperation operation) {
         lostEntries.add(operation.entryVersion());
     }
@@ -177,7 +191,10 @@ final class ChunkHistory {
         return traces.computeIfAbsent(operation, Trace::new);
     }
 
-    /** Searches for the previous chunks within milliseconds, which finds those of new and busy files. */
+    /**
+     * Searches only the last {@link #RECENT_ENTRIES} entries before the operations. This takes milliseconds, and finds
+     * the previous chunks of files that were recently created or written.
+     */
     void searchRecentEntries(Collection<ChunkOperation> operations) throws IOException {
         searchEntries(operations, RECENT_ENTRIES);
     }
@@ -249,7 +266,10 @@ final class ChunkHistory {
         follow(version, started);
     }
 
-    /** Publishes the traces only at the end of the changelog, because later entries decide whether they are safe. */
+    /**
+     * Applies the changelog from the given version to the traces. They are stored only after the last entry has been
+     * read, because any later entry can show that a rollback is unsafe.
+     */
     private void follow(long fromVersion, List<Trace> started) throws IOException {
         source.readEntries(fromVersion, entry -> {
             if (lostEntries.contains(entry.version())) {

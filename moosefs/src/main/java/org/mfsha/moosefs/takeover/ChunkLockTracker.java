@@ -45,7 +45,10 @@ final class ChunkLockTracker implements Tracker {
      */
     private static final long FAR_FUTURE_SECONDS = 3_600;
 
-    /** A client that reconnects in time cannot have missed older messages. Entries have whole seconds. */
+    /**
+     * How long before the last entry a write counts as recent. A client that reconnects in time cannot have missed the
+     * cache invalidation of an older write. One second is added because timestamps have whole seconds.
+     */
     private static final long RECENT_SECONDS = MooseConstants.RECONNECT_TIMEOUT.toSeconds() + 1;
 
     private static final int MAX_RECENT_WRITES = 4_096;
@@ -64,7 +67,7 @@ final class ChunkLockTracker implements Tracker {
      * The last end of a write to a chunk.
      *
      * @param length the length to which the write extended its file, or 0
-     * @param sleep how long a client sleeps afterwards at most, if the write has failed
+     * @param sleep the longest time for which the client sleeps before its retry, in case the write has failed
      */
     private record WriteEnd(long seconds, long length, Duration sleep) {}
 
@@ -206,8 +209,12 @@ final class ChunkLockTracker implements Tracker {
     }
 
     /**
-     * A failed append does not extend its file, and the client sleeps one step longer than before this attempt. An
-     * overwrite looks the same.
+     * Returns the longest time for which the client may sleep before it retries this write, or zero if the write does
+     * not look like a repeated failure.
+     *
+     * <p>The changelog does not show whether a write has failed. Two consecutive writes that do not extend the file may
+     * be failed appends, although successful overwrites look the same. After a failure, the client sleeps one step
+     * longer than it did before this attempt.
      */
     private Duration possibleSleep(ChunkLock lock, long length) {
         WriteEnd previous = ends.get(recentWrite(lock));
@@ -222,7 +229,10 @@ final class ChunkLockTracker implements Tracker {
         return sleep.compareTo(MooseConstants.MAX_RETRY_SLEEP) < 0 ? sleep : MooseConstants.MAX_RETRY_SLEEP;
     }
 
-    /** See {@link InheritedState#sleepingWrites}. The time since the last entry is not deducted. */
+    /**
+     * Returns, by inode, how long a client may still sleep before it retries a failed append. The times are counted
+     * from the last entry, so they are upper bounds at the takeover.
+     */
     Map<Long, Duration> sleepingWrites(long lastEntrySeconds) {
         Map<Long, Duration> sleeps = new HashMap<>();
         ends.forEach((write, end) -> {
@@ -241,7 +251,10 @@ final class ChunkLockTracker implements Tracker {
         }
     }
 
-    /** See {@link InheritedState.OpenWrite#previousLength}. */
+    /**
+     * Returns the length in bytes to which the preceding write to the locked chunk extended its file; 0 if it did not,
+     * or if that is unknown.
+     */
     long previousLength(ChunkLock lock) {
         WriteEnd end = ends.get(recentWrite(lock));
         return end == null ? 0 : end.length;

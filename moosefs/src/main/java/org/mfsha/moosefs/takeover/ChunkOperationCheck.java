@@ -34,24 +34,33 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  *   <li>If any chunkserver has executed the command, the operation stands. A mount may have written to the chunk.
  *   <li>If all chunkservers answer and none has executed it, no mount was allowed to write. The file gets its previous
  *       chunk back, or the chunk its previous version.
- *   <li>Otherwise, only a chunkserver that does not answer can have executed it. A duplication is still rolled back if
- *       that can cost no more than an unfinished write, which then fails. A version is never lowered: the next write
- *       would give the other copies the version of the absent one, which would then count as valid.
+ *   <li>Otherwise, only a chunkserver that does not answer can have executed it. The duplication of a chunk is still
+ *       rolled back if the worst result is that an unfinished write fails. A version increase is not undone. The next
+ *       write would increase the version again, and the outdated copy on the absent chunkserver would then count as
+ *       valid.
  * </ul>
  */
 public final class ChunkOperationCheck {
-    /** Covers one retransmission of a SYN (RFC 6298, section 2.1). */
+    /**
+     * How long to wait for a chunkserver that has not responded at all. Covers one retransmission of a SYN (RFC 6298,
+     * section 2.1).
+     */
     static final Duration TIMEOUT = Duration.ofMillis(1_200);
 
-    /** A chunkserver on the previous leader's host answers at once, unless that host is down. */
+    /**
+     * How long to wait for a chunkserver on the previous leader's host. It answers at once unless that host is down.
+     */
     static final Duration LOST_HOST_TIMEOUT = Duration.ofMillis(200);
 
-    /** A read waits for up to 10 s while a chunk is in use (hddspacemgr.c, LOCKED_CHUNK_WAIT_USECS). */
+    /**
+     * How long to wait for a chunkserver that is alive but busy. It delays a read for up to 10 s while the chunk is in
+     * use (hddspacemgr.c, LOCKED_CHUNK_WAIT_USECS).
+     */
     static final Duration BUSY_TIMEOUT = Duration.ofSeconds(12);
 
     /**
-     * A master that kept logging for this long would have rolled the operation back if no chunkserver had replied. The
-     * default of MATOCS_TIMEOUT is 10 s.
+     * If the changelog continues for longer than this after an operation, a chunkserver has executed its command. The
+     * previous master would otherwise have rolled it back after MATOCS_TIMEOUT, whose default is 10 s.
      */
     private static final long ROLLBACK_SECONDS = 12;
 
@@ -118,7 +127,9 @@ public final class ChunkOperationCheck {
         }
     }
 
-    /** Records a chunkserver's reply to the question for the result of an operation. */
+    /**
+     * Records a chunkserver's reply to the question whether it has the chunk with the version that the operation sets.
+     */
     public void replied(InetSocketAddress chunkserver, ChunkOperation operation, Presence presence) {
         if (presence == Presence.UNKNOWN || (presence == Presence.ABSENT && scanning.contains(chunkserver))) {
             return;
@@ -176,9 +187,12 @@ public final class ChunkOperationCheck {
 
     /**
      * Returns whether a duplication may be rolled back although a chunkserver that does not answer may have executed
-     * it. A mount confirms data to its application only after the end of the write is logged (writedata.c,
-     * write_worker). If no chunkserver answers at all, the cause is a firewall or a power failure, which is no evidence
-     * about the command.
+     * it.
+     *
+     * <p>The rollback loses no confirmed data if the changelog is complete, because a mount confirms data to its
+     * application only after the end of the write is logged (writedata.c, write_worker). At least one chunkserver
+     * outside the lost host must have answered, if there is one. Silence from all of them indicates a firewall or a
+     * power failure, and not a lost command.
      */
     private boolean mayRollBackInDoubt(ChunkOperation operation) {
         return !chunkservers.isEmpty()
@@ -239,7 +253,8 @@ public final class ChunkOperationCheck {
                 Trace trace = history.of(operation);
                 long previous = trace.previous.orElse(-1);
                 if (previous == 0 && !isCertainlyLost(operation)) {
-                    // There is no older data to save, so a write that may be in progress is left alone.
+                    // The new chunk replaces no data, so a rollback would save nothing and could fail a write that is
+                    // in progress.
                     if (operation.entryVersion() >= end.lastGapVersion()) {
                         emptyChunks.add(operation.chunk());
                     }
@@ -260,7 +275,11 @@ public final class ChunkOperationCheck {
             return selected;
         }
 
-        /** ROLLBACK aborts the replay if the file is gone, and does not check that it has the chunk (filesystem.c). */
+        /**
+         * Adds a ROLLBACK entry for each file that has the new chunk of a selected operation. These files must be known
+         * exactly: ROLLBACK aborts the replay if the file no longer exists, and does not check that the file has the
+         * chunk (filesystem.c).
+         */
         private void rollBack(List<ChunkOperation> selected) {
             List<ChunkOperation> unlocated = selected.stream()
                     .filter(operation -> history.of(operation).mayBeShared || !isStillInItsFile(operation))
@@ -308,7 +327,10 @@ public final class ChunkOperationCheck {
             return history.of(operation).previous.orElseThrow();
         }
 
-        /** Returns whether the duplicate may exist, and have the only copy of the data that it took over. */
+        /**
+         * Returns whether a rollback could destroy the only copy of the file's data. That is the case if a chunkserver
+         * may have created the duplicate, and the original chunk may have been deleted since.
+         */
         private boolean mayBeOnlyCopy(ChunkOperation operation) {
             return !isCertainlyLost(operation) && history.of(operation).previousMayBeUnused;
         }

@@ -12,8 +12,9 @@ import org.mfsha.moosefs.layout.Fields;
  * Tracks the {@link ChunkOperation}s whose result the changelog does not show. Not thread-safe.
  *
  * <p>mfsmaster logs nothing when a command succeeds. Only the end of the write or truncation, or the next write to the
- * chunk, shows that a copy exists. An operation is forgotten when the changelog continues beyond its lock, because
- * mfsmaster rolls it back within seconds if a chunkserver does not reply (chunks.c, chunk_remove_disconnected_chunks).
+ * chunk, shows that a copy exists. An operation is also forgotten when its chunk lock expires. It must have succeeded
+ * by then, because mfsmaster logs a rollback within seconds if a chunkserver does not reply (chunks.c,
+ * chunk_remove_disconnected_chunks).
  *
  * <p>The versions can be wrong, because a {@code REPAIR} entry does not name its chunk, and MooseFS 3 corrects versions
  * without an entry. {@link ChunkOperationCheck} therefore sets only a version that it has seen on every copy.
@@ -91,7 +92,10 @@ final class ChunkOperationTracker implements Tracker, AutoCloseable {
         }
     }
 
-    /** If a chunkserver fails during a command, the others get a further one (chunk_emergency_increase_version). */
+    /**
+     * Processes SETVERSION. If one chunkserver fails during a command, mfsmaster sends a further version increase to
+     * the others (chunk_emergency_increase_version). That command then becomes the unfinished operation.
+     */
     private void onVersionSet(ParsedEntry entry) throws MetadataException {
         long chunk = entry.number(0);
         long previous = versions.get(chunk);
@@ -130,7 +134,10 @@ final class ChunkOperationTracker implements Tracker, AutoCloseable {
         return List.copyOf(operations.values());
     }
 
-    /** Returns the version of the entry with which a takeover last marked that entries may be lost; 0 for none. */
+    /**
+     * Returns the version of the last entry with which an earlier takeover skipped chunk ids, or 0 if there is none.
+     * Entries of the previous master may be missing before that point.
+     */
     long lastGapVersion() {
         return lastGapVersion;
     }

@@ -14,7 +14,7 @@ import java.util.Set;
  */
 public record ChunkResolution(
         List<String> entries, List<RolledBack> rolledBack, Set<Long> emptyChunks, List<Unverified> unverified) {
-    /** Every operation was executed. */
+    /** The result if the chunkservers have executed every operation, so that there is nothing to undo or report. */
     public static final ChunkResolution NONE = new ChunkResolution(List.of(), List.of(), Set.of(), List.of());
 
     /** Copies the collections. */

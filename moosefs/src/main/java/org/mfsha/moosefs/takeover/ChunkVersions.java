@@ -17,7 +17,10 @@ final class ChunkVersions implements AutoCloseable {
     /** A slot is {@code chunk:64 version:32}. No chunk has the id 0, which marks a free slot. */
     private static final int SLOT_BYTES = Long.BYTES + Integer.BYTES;
 
-    /** Clients choose which chunks they change, so they must not be able to predict collisions. */
+    /**
+     * The multiplier of the hash function. It is random, because clients choose which chunks they change, and must not
+     * be able to predict collisions.
+     */
     private final long multiplier = new SecureRandom().nextLong() | 1;
 
     private Arena arena = Arena.ofShared();

@@ -22,7 +22,7 @@ final class ChunkserverTracker implements Tracker {
     private static final int NEW_ADDRESS = 2;
     private static final int NEW_ID = 3;
 
-    /** mfsmaster has this many ids for chunkservers. */
+    /** The number of chunkserver ids that mfsmaster can assign. */
     private static final int MAX_CHUNKSERVERS = 65_535;
 
     private final Map<InetSocketAddress, Long> ids = new HashMap<>();

@@ -35,7 +35,10 @@ final class FileLocks {
         POSIXLOCK
     }
 
-    /** Comparable, so that a hash table stays fast if a client chooses ids that collide. */
+    /**
+     * The owner of a file lock. It is comparable so that a hash table stays fast even if a client chooses ids that
+     * collide.
+     */
     record Owner(long session, long id) implements Comparable<Owner> {
         @Override
         public int compareTo(Owner other) {
@@ -69,7 +72,7 @@ final class FileLocks {
 
     private static final Comparator<Lock> BY_OWNER = Comparator.comparing(Lock::owner);
 
-    /** The ranges of one owner do not overlap. */
+    /** Orders the locks of a file. No two of them are equal in this order, because an owner's ranges do not overlap. */
     private static final Comparator<Lock> BY_OWNER_AND_START = BY_OWNER.thenComparingLong(Lock::start);
 
     private final Kind kind;

@@ -12,7 +12,10 @@ import org.mfsha.moosefs.wire.MooseConstants;
 
 /** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
 public final class InheritedState {
-    /** How long after its changelog entry a client may write to a chunk. Entries have whole seconds. */
+    /**
+     * The longest time for which a client may write to a chunk after the entry that locked it. One second is added
+     * because timestamps have whole seconds.
+     */
     public static final long MAX_WRITE_SECONDS = MooseConstants.MAX_WRITE_TIME.toSeconds() + 1;
 
     /**
@@ -131,7 +134,8 @@ public final class InheritedState {
     }
 
     /**
-     * Returns a copy in which these sessions only read, so that they own no lock and have no buffered data.
+     * Returns a copy in which the given sessions are read-only. Such a session cannot own a chunk lock or have buffered
+     * data.
      *
      * @param newestSession the highest id of all existing sessions; {@link Long#MAX_VALUE} if it is unknown
      */
@@ -149,7 +153,7 @@ public final class InheritedState {
         return readOnlySessions;
     }
 
-    /** Like {@link #sessions}, but includes the read-only ones. */
+    /** Returns all sessions that may have files open. Unlike {@link #sessions}, this includes the read-only ones. */
     public Set<Long> readers() {
         return readers;
     }

@@ -18,7 +18,10 @@ import java.util.UUID;
  * replay of UNLINK ignores the protection (fs_univ_create and fs_univ_unlink, 4.59.2).
  */
 final class InodeReservation {
-    /** Starts the name of the directory in the root that the first operation creates and the last one removes. */
+    /**
+     * The prefix of the name of a temporary directory in the root. The first entry of a reservation creates that
+     * directory, and the last one removes it.
+     */
     static final String NAME_PREFIX = ".mfsha-";
 
     private static final int BRANCH_INODES = 64;

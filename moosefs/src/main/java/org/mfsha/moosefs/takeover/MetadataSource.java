@@ -4,7 +4,10 @@ import java.io.IOException;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.layout.FileChunks;
 
-/** Reads the past of a standby's replica, for {@link ChunkHistory}. The replica must not change meanwhile. */
+/**
+ * Gives {@link ChunkHistory} access to the changelog and to earlier states of the metadata in a standby's replica. The
+ * replica must not change while it is in use.
+ */
 public interface MetadataSource {
     /** Receives changelog entries in order. */
     interface EntryVisitor {

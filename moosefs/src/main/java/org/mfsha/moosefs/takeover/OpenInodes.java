@@ -32,7 +32,10 @@ final class OpenInodes {
     /** Keeps a small table from being resized at every change. */
     private static final int SPARE_SLOTS = 4;
 
-    /** A client can report any numbers as open, and must not be able to choose ones that collide. */
+    /**
+     * The seed of the hash function. It is random, because a client can report any inode numbers as open, and must not
+     * be able to choose ones that collide.
+     */
     private static final long SEED = new SecureRandom().nextLong();
 
     private final Map<Long, Session> sessions = new HashMap<>();

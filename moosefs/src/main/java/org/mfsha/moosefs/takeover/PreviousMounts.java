@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  *     connected, because the master may then have been cut off from mounts that are still running
  */
 public record PreviousMounts(Map<Long, String> hosts, Map<Long, Duration> disconnectedFor) {
-    /** The changelog has whole seconds. */
+    /** The precision of the timestamps in the changelog. */
     private static final Duration PRECISION = Duration.ofSeconds(1);
 
     /** Copies the maps. */
@@ -23,8 +23,11 @@ public record PreviousMounts(Map<Long, String> hosts, Map<Long, Duration> discon
     }
 
     /**
-     * Returns the part of {@link #disconnectedFor} for the sessions that left while the previous master was serving.
-     * After a switchover there are none, because its leader knows which reservations are missing.
+     * Returns the sessions that disconnected while the previous master was still serving, each with the time since
+     * then. The proxy does not wait for their appends.
+     *
+     * <p>The result is empty after a switchover that has carried append reservations over. The old leader has then
+     * determined exactly which sessions may have unknown reservations.
      *
      * @param outage upper bound for how long the clients have been without a master
      * @param carriedOver the sessions whose reservations a switchover has carried over

@@ -16,15 +16,18 @@ import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.layout.Fields;
 
 /**
- * Detects entries after which a standby's real sizes, which quotas limit, differ from the leader's. mfsmaster stores
- * the number of copies with each file when it loads a checkpoint. Its loop over all files, which a standby does not
- * run, updates that number without logging it (filesystem.c, fsnodes_check_realsize, 3.0.117 and 4.59.2).
+ * Detects changelog entries after which a standby computes other real sizes than the leader. The real size of a file
+ * includes all its copies, and a quota can limit it.
+ *
+ * <p>mfsmaster stores the number of copies with each file when it loads a checkpoint. Its loop over all files, which a
+ * standby does not run, updates that number without logging it (filesystem.c, fsnodes_check_realsize, 3.0.117 and
+ * 4.59.2).
  *
  * <ul>
  *   <li>{@code SCSET} may change the copies of a storage class.
  *   <li>{@code AUTOARCH} (MooseFS 4) is replayed without resetting the file's {@code keepmode}, so a file that was
- *       taken out of the archive since the checkpoint counts as not archived. That can recur as often as the archive
- *       delay permits, so it requires a checkpoint only if a quota limits the real size.
+ *       taken out of the archive since the checkpoint counts as not archived. This can happen frequently, so the
+ *       standby is reloaded for it only if a quota limits the real size.
  * </ul>
  *
  * <p>Unrecognized entries are assumed not to affect the real sizes. Not thread-safe.
@@ -36,7 +39,10 @@ final class RealSizeTracker implements Tracker {
     private static final long REVERSIBLE = 0x08;
     private static final long CLEAR_ARCHIVE = 0;
 
-    /** The arguments of SCSET, from the copies for keeping (storageclass.c, sclass_make_changelog). */
+    /**
+     * Matches the arguments of SCSET in MooseFS 3, starting at K, the number of copies to keep. The next pattern does
+     * so for MooseFS 4 (storageclass.c, sclass_make_changelog).
+     */
     private static final Pattern VERSION_3 = Pattern.compile(",K(\\d{1,3}),A(\\d{1,3}),");
 
     private static final Pattern VERSION_4 =
@@ -46,7 +52,10 @@ final class RealSizeTracker implements Tracker {
     /** The layout of the section SCLA in MooseFS 3. */
     private static final int FORMAT_3 = 0x16;
 
-    /** Bounds the memory. It only matters whether there is any such directory. */
+    /**
+     * The maximum number of directories with a quota on the real size that are tracked. The limit does little harm,
+     * because only the existence of such a directory matters.
+     */
     private static final int MAX_DIRECTORIES = 1_000;
 
     private static final long NONE = 0;
@@ -139,7 +148,10 @@ final class RealSizeTracker implements Tracker {
         return Long.parseLong(matcher.group(group));
     }
 
-    /** In a reversible class, a write takes a file out of the archive for the delay (fsnodes_checkarchmode). */
+    /**
+     * Records a storage class's archive rule. If its archive mode is reversible, a write takes a file out of the
+     * archive, and the file returns after the delay (fsnodes_checkarchmode).
+     */
     private void setArchiveRule(long mode, long delayHours) {
         if ((mode & REVERSIBLE) != 0 && delayHours > 0) {
             rearchiveSeconds = Math.min(rearchiveSeconds, TimeUnit.HOURS.toSeconds(delayHours));
@@ -156,10 +168,13 @@ final class RealSizeTracker implements Tracker {
 
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
-        // See the class comment.
+        // Unrecognized entries are assumed not to affect the real sizes.
     }
 
-    /** Returns the lowest version of a checkpoint that yields the leader's real sizes; empty if they are equal now. */
+    /**
+     * Returns the lowest version of a checkpoint from which the standby must be reloaded to get the same real sizes as
+     * the leader. Returns empty if they are already the same.
+     */
     OptionalLong requiredCheckpoint() {
         long version = Math.max(afterClassChange, limitedDirectories.isEmpty() ? NONE : afterRearchiving);
         return version == NONE ? OptionalLong.empty() : OptionalLong.of(version);

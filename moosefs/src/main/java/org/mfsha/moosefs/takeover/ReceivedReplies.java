@@ -12,15 +12,21 @@ import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 
 /**
- * Derives from the changelog which replies a session has certainly received. Not thread-safe.
+ * Derives from the changelog which replies a session has certainly received, so that it cannot resend those requests.
+ * Not thread-safe.
  *
- * <p>A client that opens another client's new file has learned its inode number from a reply that followed the
- * creation. The replies on a connection arrive in order, so it has also received those to all its earlier changes. A
- * file's first {@code ACQUIRE} proves nothing, because the request that creates the file logs it (matoclserv.c,
- * matoclserv_fuse_create, 3.0.117 and 4.59.2).
+ * <p>Suppose that mount A makes a change, mount B then creates a file, and A opens that file. A can have learned the
+ * file's inode number only from a reply that the master sent after the creation. The replies on a connection arrive in
+ * order, so A has also received the reply to its earlier change.
+ *
+ * <p>The first {@code ACQUIRE} of a file is ignored, because it is logged for the session that creates the file
+ * (matoclserv.c, matoclserv_fuse_create, 3.0.117 and 4.59.2).
  */
 final class ReceivedReplies {
-    /** Bounds the files and the sessions. Forgetting either only loses evidence. */
+    /**
+     * The maximum number of tracked files, and of tracked sessions. If one is dropped, fewer replies count as received,
+     * which is safe.
+     */
     private static final int CAPACITY = 4_096;
 
     private record Creation(long version, boolean opened) {}
@@ -33,7 +39,10 @@ final class ReceivedReplies {
 
     private final LinkedHashMap<Long, Range> bySession = new LinkedHashMap<>();
 
-    /** The version of the last entry with which any session may have lost replies. */
+    /**
+     * The version of the last entry that disconnected a session. Replies to earlier changes may have been lost with
+     * that connection.
+     */
     private long lastDisconnection;
 
     void accept(ParsedEntry entry) throws MetadataException {
@@ -63,7 +72,10 @@ final class ReceivedReplies {
         }
     }
 
-    /** Returns an immutable test for whether a session has no unanswered request with the given changelog version. */
+    /**
+     * Returns an immutable test that takes a session and the version of a changelog entry. It is true if the session
+     * cannot be waiting for the reply to the request that caused this entry.
+     */
     BiPredicate<Long, Long> snapshot() {
         Map<Long, Range> ranges = new HashMap<>(bySession);
         return (session, version) -> {

@@ -21,20 +21,27 @@ import org.mfsha.moosefs.takeover.RecentChanges.Operation;
 /**
  * Derives {@link RecentChanges} from the changelog (filesystem.c, 3.0.117 and 4.59.2). Not thread-safe.
  *
- * <p>Ages are measured in seconds of service, which omit outages: a request that one takeover has left unanswered may
- * first be resent after the next. An unrecognized entry may have exchanged or created any name.
+ * <p>The age of a change counts only the time in which a master was serving. Outages are left out, because a client may
+ * be unable to resend its request until after a second takeover. An unrecognized entry may have exchanged or created
+ * any name.
  */
 final class RecentChangeTracker implements Tracker {
     /**
-     * A mount that gets no reply reconnects within 15 s, and resends within another 10 s (mastercomm.c,
-     * fs_receive_thread and fs_sendandreceive).
+     * How long a change counts as recent. A mount that gets no reply reconnects within 15 s, and resends within another
+     * 10 s (mastercomm.c, fs_receive_thread and fs_sendandreceive).
      */
     static final long WINDOW_SECONDS = 30;
 
-    /** Far exceeds the number of unanswered requests, of which each thread of a mount has at most one. */
+    /**
+     * The maximum number of tracked operations, and of tracked removals. It far exceeds the number of unanswered
+     * requests, because each thread of a mount has at most one.
+     */
     static final int CAPACITY = 4_096;
 
-    /** A longer interval between two entries may be an outage. */
+    /**
+     * The interval between two entries adds at most this much to the age of a change, because a longer interval may be
+     * an outage.
+     */
     private static final long MAX_INTERVAL_SECONDS = 2;
 
     private static final long RENAME_EXCHANGE = 1;
@@ -52,14 +59,20 @@ final class RecentChangeTracker implements Tracker {
 
     private final LinkedHashMap<Name, Removal> removals = new LinkedHashMap<>();
 
-    /** Present if the last entry created a removed name. The next may name its session ({@link RecentCreations}). */
+    /**
+     * Present if the last entry created a file under a name that was recently removed. If the next entry opens that
+     * file, it shows which session created it ({@link RecentCreations}).
+     */
     private Optional<Recreation> recreation = Optional.empty();
 
     private final ReceivedReplies replies = new ReceivedReplies();
     private long lastSeconds;
     private long servedSeconds;
 
-    /** The last {@link #servedSeconds} at which an operation may have been missed, initially the checkpoint. */
+    /**
+     * The last value of {@link #servedSeconds} at which this tracker may have missed an operation. It starts at the
+     * time of the checkpoint, because earlier operations are unknown.
+     */
     private long missedAt;
 
     @Override
@@ -80,12 +93,14 @@ final class RecentChangeTracker implements Tracker {
             case CREATE -> created(name(entry, 0), entry.numericResult());
             case SNAPSHOT -> {
                 if (entry.number(0) != 0) {
-                    removals.clear(); // It can be merged into existing directories.
-                } else if ((entry.number(3) & FORCE_REMOVAL) == 0) { // mfsrmsnapshot; with -f, the name may remain.
+                    removals.clear(); // A snapshot can create any name in existing directories.
+                // This is mfsrmsnapshot without -f. With -f, the name may still exist afterwards.
+                } else if ((entry.number(3) & FORCE_REMOVAL) == 0) {
                     removed(name(entry, 1), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
                 }
             }
-            case RESTORE -> removals.clear(); // They create the directories of a path.
+            // A file that is restored also gets the directories of its path, which may have any names.
+            case RESTORE -> removals.clear();
             case NONE, FREE_INODES -> {}
         }
         if (entry.operation().onOpenFiles() == OnOpenFiles.OPEN

@@ -14,7 +14,7 @@ import java.util.function.BiPredicate;
  * @param senders the sessions that may have requested one of {@code operations}
  * @param removals the names that were deleted or renamed. The value is the session that has created the name again, or
  *     empty if the name does not exist. A name that an unknown session has created again is omitted
- * @param answered tests whether a session has certainly no unanswered request that was the removal of a name
+ * @param answered tests whether a session certainly does not wait for the reply to its removal of a name
  * @param roots the inode of the directory that each session has mounted; a session is omitted if that is unknown
  */
 public record RecentChanges(

@@ -78,7 +78,11 @@ public final class ReplayFilter {
         return from(checkpoint, OpenInodes.from(checkpoint, new TolerantReader()), skipped);
     }
 
-    /** @param openFiles those of the checkpoint, which the filter updates from now on */
+    /**
+     * Creates a filter from a checkpoint whose open files have already been read.
+     *
+     * @param openFiles the open files of the checkpoint, which the filter updates from now on
+     */
     static ReplayFilter from(MetadataFile checkpoint, OpenInodes openFiles, Predicate<ChangelogEntry> skipped)
             throws IOException {
         var reader = new TolerantReader();
@@ -147,7 +151,8 @@ public final class ReplayFilter {
             case ADD -> sessions.accept(ParsedEntry.parse(line));
             case CHANGE, CONNECT, DISCONNECT, DELETE -> {
                 ParsedEntry entry = ParsedEntry.parse(line);
-                // A masked deletion would leave the files open for ever. A rejected one causes a rebuild.
+                // The deletion of an unknown session is not masked if the session has open files, which would then stay
+                // open forever. If mfsmaster rejects the entry, the replica is rebuilt instead.
                 boolean closesFiles = effect == OnSessions.DELETE && openFiles.hasFiles(entry.number(0));
                 if (sessions.isAbsent(entry.number(0)) && !closesFiles) {
                     return false;
@@ -285,7 +290,10 @@ public final class ReplayFilter {
         return complete;
     }
 
-    /** Stops masking by state, because this filter has seen entries that mfsmaster will never get. */
+    /**
+     * Stops masking entries based on the tracked locks, open files, sessions and chunks. Call this if the filter has
+     * seen entries that mfsmaster will never replay, so that its state is no longer that of mfsmaster.
+     */
     public void invalidate() {
         tracksOpenFiles = false;
         stopTrackingLocks();

@@ -48,7 +48,7 @@ final class SessionTracker implements Tracker {
     /** @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED} */
     private record Session(Export export, long disconnectedAt) {}
 
-    /** What a session has mounted. */
+    /** The directory that a session has mounted, and whether it is read-only. */
     private record Export(long root, boolean readOnly) {
         static final Export UNKNOWN = new Export(UNKNOWN_ROOT, false);
 
@@ -155,7 +155,10 @@ final class SessionTracker implements Tracker {
         return List.copyOf(sessions.keySet());
     }
 
-    /** Returns the highest id of an existing session: 0 if there is none, and the maximum if some are not tracked. */
+    /**
+     * Returns the highest id of an existing session. Returns 0 if there is none, and {@link Long#MAX_VALUE} if some
+     * sessions are not tracked.
+     */
     long newest() {
         if (!complete) {
             return Long.MAX_VALUE;
@@ -190,7 +193,10 @@ final class SessionTracker implements Tracker {
                 : OptionalLong.empty();
     }
 
-    /** See {@link PreviousMounts#disconnectedFor}. Both times are in seconds since 1970. */
+    /**
+     * Returns the time since the disconnection of each disconnected session. Returns an empty map if no session is
+     * connected, because the master itself may then have been cut off. Both arguments are in seconds since 1970.
+     */
     Map<Long, Duration> disconnectedFor(long lastEntrySeconds, long nowSeconds) {
         Map<Long, Duration> times = new HashMap<>();
         for (long id : sessions.keySet()) {

@@ -52,11 +52,14 @@ public final class TakeoverEntries implements AutoCloseable {
     /**
      * A mount that has been disconnected for this long no longer has buffered writes. It fails a write when it cannot
      * reach the master in {@code mfsioretries} attempts (mastercomm.c, fs_sendandreceive; writedata.c, 3.0.117 and
-     * 4.59.2). The default of 30 takes 131 s, and this time covers 370.
+     * 4.59.2). The default of 30 attempts takes 131 s, and this time is enough for 370 attempts.
      */
     private static final long ABANDONED_AFTER_SECONDS = 3_600;
 
-    /** A heartbeat carries 225 bytes of a reason, which must also include the entry and the remedy. */
+    /**
+     * The maximum number of client addresses that {@link #clientOf} lists. The text is sent in a heartbeat, which has
+     * only 225 bytes for the addresses, the rejected entry and the remedy.
+     */
     private static final int MAX_NAMED_CLIENTS = 3;
 
     private final SessionTracker sessions;
@@ -78,7 +81,7 @@ public final class TakeoverEntries implements AutoCloseable {
     private TakeoverEntries(MetadataFile checkpoint, long nowSeconds, ChunkVersions versions) throws IOException {
         this.sessions = SessionTracker.from(checkpoint, reader);
         this.nextChunkId = ChunkIdTracker.from(checkpoint, reader);
-        // Must see an entry before nextChunkId.
+        // This tracker must see each entry before nextChunkId does, to recognize a chunk id as new.
         this.operations = new ChunkOperationTracker(nextChunkId::isUnassigned, versions);
         this.locks = ChunkLockTracker.from(checkpoint, nowSeconds, reader, operations);
         this.chunkservers = ChunkserverTracker.from(checkpoint, reader);
@@ -132,8 +135,9 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
-     * Creates the filter for the same changelog, before the first entry is accepted. The two share the table of open
-     * files, because the heap has no room for a second one. Both apply each entry to it, with the same result.
+     * Creates the {@link ReplayFilter} for the same changelog. Call this before the first entry is accepted. The filter
+     * shares the table of open files with this object, because the heap has no room for a second one. Both apply each
+     * entry to the table, which has the same result as applying it once.
      */
     public ReplayFilter newFilter(MetadataFile checkpoint, Predicate<ChangelogEntry> skipped) throws IOException {
         return ReplayFilter.from(checkpoint, locks.openInodes(), skipped);
@@ -243,7 +247,7 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
-     * Records the serving master's list of connected sessions. It is valid for two minutes.
+     * Records the serving master's list of connected sessions. The list is used for two minutes.
      *
      * @param seconds the time of the request, in seconds since 1970
      */
@@ -297,8 +301,9 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     /**
-     * Returns the entries to append for a takeover at the given time. Their timestamps are not earlier than that of the
-     * last entry, except for those of chunks, whose timestamps mfsmaster compares with this host's clock.
+     * Returns the entries to append for a takeover at the given time. Most of them get a timestamp that is not earlier
+     * than that of the last entry. The entries about chunks get this host's current time instead, because mfsmaster
+     * compares their timestamps with this host's clock.
      *
      * @param version the version of the first entry to append; must equal {@link #nextVersion}
      * @param nowSeconds the current time in seconds since 1970

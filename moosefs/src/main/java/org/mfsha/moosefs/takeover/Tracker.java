@@ -11,8 +11,9 @@ import org.mfsha.moosefs.files.ParsedEntry;
  */
 interface Tracker {
     /**
-     * Processes the next entry, whose operation is recognized. An implementation switches on the declared effects,
-     * without a default, and never on the operation itself.
+     * Processes the next entry, whose operation is recognized. An implementation switches on the effects that the
+     * operation declares, and not on the operation itself. The switch has no default, so that the compiler reports an
+     * effect that is not handled.
      *
      * @throws MetadataException if its arguments or result cannot be parsed; {@link #acceptUnknown} is then called for
      *     the same entry

@@ -10,8 +10,8 @@ import java.util.List;
  * Asks a chunkserver whether it has a chunk, as a client would. Not thread-safe.
  *
  * <p>The request is a read of the chunk's last byte, which needs the disk only if the chunk has the requested version
- * (mainserv.c, mainserv_read). Unlike ANTOCS_GET_CHUNK_BLOCKS, a read enters the same queue as deletions, and cannot
- * overtake one (bgjobs.c, 3.0.117 and 4.59.2).
+ * (mainserv.c, mainserv_read). A read is used instead of ANTOCS_GET_CHUNK_BLOCKS, because it enters the same queue as
+ * deletions and so cannot overtake one (bgjobs.c, 3.0.117 and 4.59.2).
  */
 public final class ChunkserverProbe implements AutoCloseable {
     /** CLTOCS_READ: {@code chunk:64 version:32 offset:32 size:32}. */
@@ -35,13 +35,19 @@ public final class ChunkserverProbe implements AutoCloseable {
     private static final int DISK_SCANNING = 4;
     private static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
-    /** The highest byte of the ids of the first two parts, with four and with eight data parts (chunks.c, 4.59.2). */
+    /**
+     * The values of the highest byte of a chunk id that denote the first two parts of an erasure-coded chunk. The first
+     * two values apply with four data parts, and the others with eight (chunks.c, 4.59.2).
+     */
     private static final List<Long> FIRST_PARTS = List.of(0x10L, 0x11L, 0x20L, 0x21L);
 
     private static final int PART_SHIFT = 56;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A chunkserver waits 10 s for a chunk that is in use (hddspacemgr.c, LOCKED_CHUNK_WAIT_USECS). */
+    /**
+     * Longer than the 10 s for which a chunkserver waits for a chunk that is in use (hddspacemgr.c,
+     * LOCKED_CHUNK_WAIT_USECS).
+     */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(15);
 
     private final PacketChannel channel;
@@ -51,7 +57,10 @@ public final class ChunkserverProbe implements AutoCloseable {
         PRESENT,
         /** Only {@link #findResult}: the chunk has the version that it had before the command. */
         HAS_PREVIOUS_VERSION,
-        /** Only {@link #findResult}: the chunk has neither that version nor the next one. */
+        /**
+         * Only {@link #findResult}: the chunk has neither its version from before the command nor the one that the
+         * command sets.
+         */
         HAS_OTHER_VERSION,
         ABSENT,
         /** The chunk stayed in use, or the chunkserver is overloaded. */
@@ -124,8 +133,8 @@ public final class ChunkserverProbe implements AutoCloseable {
     }
 
     /**
-     * Returns whether the chunkserver has yet to scan a disk, so that it denies having chunks that it has. Unlike a
-     * read, this request does not wait for the disks (hddspacemgr.c, hdd_diskinfo_data).
+     * Returns whether the chunkserver has yet to finish scanning a disk. Until then, it may report chunks on that disk
+     * as absent. Unlike a read, this request does not wait for the disks (hddspacemgr.c, hdd_diskinfo_data).
      *
      * @throws IOException as for {@link #find}
      */

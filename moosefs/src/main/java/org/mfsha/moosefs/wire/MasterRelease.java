@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies a release of mfsmaster, and decides whether it can continue from another one. Immutable.
+ * Identifies a release of mfsmaster, and decides whether it can load the metadata of another release. Immutable.
  *
  * @param format a digest of the names and versions of the sections that this release writes to a metadata file, as
  *     eight hexadecimal digits; empty if it is unknown

@@ -22,19 +22,22 @@ public final class MooseConstants {
     /** A mount drops a connection on which it receives nothing for this time (mastercomm.c, sock_timeout). */
     public static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Covers a client that missed the new leader's TCP reset, and whose first reconnection fails. */
+    /**
+     * The time within which a running mount reconnects after a takeover. It covers a mount that has missed the new
+     * leader's TCP reset, and whose first attempt to reconnect fails.
+     */
     public static final Duration RECONNECT_TIMEOUT = SILENCE_TIMEOUT.plusSeconds(5);
 
     /** A mount's sleep after a failed reconnection (mastercomm.c, fs_receive_thread). */
     public static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(2);
 
     /**
-     * After its n-th failure, a request or a write sleeps for 1 ms and n - 1 of these steps (mastercomm.c,
-     * fs_sendandreceive; writedata.c, write_worker).
+     * The amount by which a mount's sleep grows with each failure of a request or a write. After the n-th failure, the
+     * mount sleeps for 1 ms plus n - 1 of these steps (mastercomm.c, fs_sendandreceive; writedata.c, write_worker).
      */
     public static final Duration RETRY_STEP = Duration.ofMillis(300);
 
-    /** The longest of those sleeps. */
+    /** The longest sleep of a mount between two attempts; see {@link #RETRY_STEP}. */
     public static final Duration MAX_RETRY_SLEEP = Duration.ofSeconds(10);
 
     /** A write fails if its first chunkserver is silent for this time (writedata.c, CHUNKSERVER_ACTIVITY_TIMEOUT). */
@@ -46,10 +49,13 @@ public final class MooseConstants {
      */
     public static final Duration LOADED_WRITE_TIME = Duration.ofSeconds(20);
 
-    /** The same for any mount (writedata.c, WORKER_BUSY_NOJOBS_INCREASE_TIMEOUT). */
+    /** How long any mount holds a chunk lock at most (writedata.c, WORKER_BUSY_NOJOBS_INCREASE_TIMEOUT). */
     public static final Duration MAX_WRITE_TIME = LOADED_WRITE_TIME.plusSeconds(60);
 
-    /** The number of write workers that counts as many, out of 250 (writedata.c, HEAVYLOAD_WORKERS). */
+    /**
+     * From this number of busy write workers, out of 250, a mount counts as heavily loaded (writedata.c,
+     * HEAVYLOAD_WORKERS).
+     */
     public static final int MANY_WRITE_WORKERS = 150;
 
     /** The flag of a session whose export is read-only (MFSCommunication.h, SESFLAG_READONLY). */
