@@ -58,15 +58,18 @@ public final class Firewall implements AutoCloseable {
     private static final Map<Integer, Integer> CHUNK_CREATION_COMMANDS = Map.of(110, 20, 130, 32, 170, 36);
 
     /**
-     * Likewise for ANTOAN_NOP, MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list, MATOCS_SET_VERSION and
-     * MATOCS_TRUNCATE.
+     * The lengths in bytes, by type, of further frequent messages that are not deletions: ANTOAN_NOP,
+     * MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list, MATOCS_SET_VERSION and MATOCS_TRUNCATE.
      */
     private static final Map<Integer, Integer> OTHER_FREQUENT_COMMANDS = Map.of(0, 8, 99, 16, 104, 9, 140, 24, 160, 28);
 
-    /** CSTOMA_DELETE. */
+    /** The type of CSTOMA_DELETE, a chunkserver's reply to a deletion. */
     private static final int DELETION_REPLY = 121;
 
-    /** The usual positions of a reply in a segment: first, or after other replies, the load or the space. */
+    /**
+     * The usual offsets in bytes of a reply to a deletion within a TCP payload. It comes first, or follows other
+     * replies or a report of the chunkserver's load or space.
+     */
     private static final List<Integer> DELETION_REPLY_OFFSETS = List.of(0, 13, 14, 17, 21, 34, 48, 51);
 
     /**
@@ -291,9 +294,9 @@ public final class Firewall implements AutoCloseable {
     }
 
     /**
-     * Diverts into a new queue every segment from mfsmaster that may contain a deletion command, and nearly every reply
-     * to one. The segments for which clients wait bypass it, unless they mix different commands. This method is
-     * thread-safe.
+     * Creates a kernel queue for the deletions of chunk copies. It receives every TCP segment from mfsmaster that may
+     * contain a deletion command, and nearly every reply to one. The commands for which clients wait bypass the queue,
+     * unless a segment mixes commands of different types. This method is thread-safe.
      *
      * @param lease how long mfsmaster serves after this process has frozen; commands are held at least that long
      */
@@ -324,7 +327,9 @@ public final class Firewall implements AutoCloseable {
         return SegmentQueue.open(
                 tableName(),
                 "deletions",
-                List.of( // A command is recorded last, and a reply is seen even if a switchover then blocks it.
+                // The output chain runs after mfsha's other chains, so that only commands which they let pass are
+                // recorded. The input chain runs before them, so that a reply is seen even if a switchover blocks it.
+                List.of(
                         new SegmentQueue.Chain("deletion_commands", "output priority 2", commands),
                         new SegmentQueue.Chain("deletion_replies", "input priority -2", replies)),
                 SegmentQueue.ALL_BYTES,

@@ -25,7 +25,10 @@ public final class Listeners {
     private static final String TCP_LISTENING = "0A";
     private static final String UDP_BOUND = "07";
 
-    /** Any user can bind an unlimited number of sockets to a free port. */
+    /**
+     * The maximum number of sockets that are examined, because any user can bind an unlimited number of sockets to a
+     * free port.
+     */
     private static final int MAX_SOCKETS = 10_000;
 
     /**

@@ -118,7 +118,10 @@ final class Netlink implements AutoCloseable {
         void handle(ByteBuffer reply) throws IOException;
     }
 
-    /** Like {@link #dump(ByteBuffer)}, but retains no reply. Use it if any user can add to the list. */
+    /**
+     * Like {@link #dump(ByteBuffer)}, but passes each reply to the handler instead of collecting them. Use it for lists
+     * that any user can make too long for the heap, such as that of the sockets.
+     */
     void dump(ByteBuffer request, ReplyHandler handler) throws IOException {
         send(request);
         while (true) {

@@ -26,8 +26,9 @@ import org.mfsha.linux.Resources;
  */
 public final class SegmentQueue implements AutoCloseable {
     /**
-     * The shortest reader timeout. An outgoing segment that is already in the queue stays there, and TCP does not
-     * retransmit it (tcp_output.c, skb_still_in_host_queue). Its chunkserver reconnects after 10 s.
+     * The shortest time without a call of {@link #receive} after which new segments bypass the queue. An outgoing
+     * segment that is already in the queue stays there, and TCP does not retransmit it (tcp_output.c,
+     * skb_still_in_host_queue). The chunkserver that waits for it reconnects after 10 s.
      */
     static final Duration READER_TIMEOUT = Duration.ofSeconds(2);
 
@@ -64,8 +65,9 @@ public final class SegmentQueue implements AutoCloseable {
     private final MemorySegment singleVerdict;
 
     /**
-     * Sends datagrams to itself, which renew a set element that the queue's rule requires. Renewing it with nft would
-     * change the ruleset's generation, which makes other programs repeat their transactions.
+     * Shows the kernel that the reader is alive. The rule of the queue applies only while a certain element of an
+     * nftables set exists, and each datagram that this channel sends to itself renews that element. Renewing it with
+     * nft instead would change the ruleset's generation, which makes other programs repeat their transactions.
      */
     private final DatagramChannel heartbeat;
 
@@ -132,7 +134,7 @@ public final class SegmentQueue implements AutoCloseable {
      *
      * @param table an existing table of family {@code inet}
      * @param copiedBytes how much of each packet is reported
-     * @param holdAtLeast how long a frozen reader keeps holding new segments
+     * @param holdAtLeast the minimum time for which new segments are still queued if this process stops reading
      */
     static SegmentQueue open(String table, String name, List<Chain> chains, int copiedBytes, Duration holdAtLeast)
             throws IOException {
