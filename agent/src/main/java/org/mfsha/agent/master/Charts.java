@@ -98,7 +98,7 @@ public final class Charts {
                 owner.get().apply(temporary);
             }
             DurableFile.fsyncFile(temporary);
-            DurableFile.move(temporary, target); // It may be on another file system.
+            DurableFile.move(temporary, target); // The target may be on another file system.
         } finally {
             Files.deleteIfExists(temporary);
         }

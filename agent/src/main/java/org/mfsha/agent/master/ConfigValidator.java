@@ -170,7 +170,10 @@ public final class ConfigValidator {
         return warnings;
     }
 
-    /** Starts a warning with its file and line. mfsmaster names a module, or the temporary copy of the file. */
+    /**
+     * Prefixes a warning of mfsmaster with the name of the configuration file and the line number. mfsmaster itself
+     * names only one of its modules, or the temporary copy of the file.
+     */
     private static String locate(String warning) {
         SettingsFile file = SettingsFile.MASTER;
         if (warning.matches("(mfs|no )exports.*")) {

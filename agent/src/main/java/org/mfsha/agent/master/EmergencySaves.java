@@ -35,10 +35,13 @@ public final class EmergencySaves {
     private static final List<String> DIRECTORIES =
             List.of("", "tmp", "var", "usr", "usr/share", "usr/local", "usr/local/var", "usr/local/share");
 
-    /** Limits the report, because any user can create such files in /tmp. */
+    /** The maximum number of files that are reported, because any user can create such files in /tmp. */
     public static final int MAX_FILES = 5;
 
-    /** Limits the time for which a request for the status waits for the search, to about a second. */
+    /**
+     * The maximum number of directory entries that are searched. This limits the search, for which a status request
+     * waits, to about a second.
+     */
     private static final int MAX_SEARCHED_ENTRIES = 500_000;
 
     private final Path root;

@@ -20,7 +20,10 @@ public final class InstallationFiles {
         return isSavedMetadata(file, file.getFileName().toString());
     }
 
-    /** The same for a file that had the given name before it was renamed. */
+    /**
+     * Returns whether a file contains saved metadata, judging by its size and by the name that it had before it was
+     * renamed.
+     */
     static boolean isSavedMetadata(Path file, String name) {
         boolean metadata = name.equals("metadata.mfs") || name.startsWith("metadata.mfs.back");
         return metadata && sizeOf(file) > EMPTY_METADATA_BYTES;

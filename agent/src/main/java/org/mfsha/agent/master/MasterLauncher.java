@@ -216,7 +216,8 @@ public final class MasterLauncher {
 
     /** Determines the metadata format of the {@link #installedRelease}, by running it briefly. Not reentrant. */
     public void examineFormat() throws IOException, InterruptedException {
-        // A verification may be using the configuration and the log of a restore in the run directory.
+        // The restore gets its own directory, because a verification may be running another one with the configuration
+        // and the log in the run directory.
         Path logs = Files.createDirectories(runDirectory.resolve("format-log"));
         formats.examine(
                 program, offlineRestore(logs, OfflineRestore.RestorePriority.URGENT), runDirectory.resolve("format"));

@@ -57,7 +57,10 @@ final class MasterOutput {
     /** metadata.c, meta_dostoreall. */
     private static final String SAVE_FAILED = "can't store metadata - exiting";
 
-    /** Longer than two messages that each quote the longest changelog entry. */
+    /**
+     * How much of the end of an output file is read. It is enough for two messages that each quote the longest possible
+     * changelog entry.
+     */
     private static final int MAX_FILE_BYTES = 512 << 10;
 
     /** Longer than a message that quotes the longest changelog entry. */

@@ -87,8 +87,8 @@ public final class MasterProcess {
     }
 
     /**
-     * Compares the ports on which the process really listens with those that mfsha has read from mfsmaster.cfg. After
-     * an adoption, the peers of any other port would hang.
+     * Compares the ports on which the process really listens with those that mfsha has read from mfsmaster.cfg. If they
+     * differ, the clients or chunkservers that use the real ports would hang after an adoption.
      *
      * @return the difference and its remedy, or empty if the process listens on all the expected ports
      */

@@ -40,7 +40,8 @@ final class MetadataFormats {
         try {
             InitialMetadata.create(Files.createDirectories(directory), restore);
             String digest = digest(MetadataFile.open(directory.resolve("metadata.mfs")));
-            if (program.version().equals(installed)) { // Otherwise it is unknown which release has run.
+            // Otherwise the package was upgraded meanwhile, and it is unknown which release has run.
+            if (program.version().equals(installed)) {
                 MooseVersion.parse(installed).ifPresent(version -> formats.put(version, digest));
             }
         } finally {

@@ -26,10 +26,16 @@ import org.mfsha.moosefs.files.DurableFile;
  * @param directory MASTER_DATA_PATH, which need not exist
  */
 public record OutdatedInstallation(Path directory) {
-    /** The number distinguishes files that had the same name. No usual pattern, such as *.mfs, matches the result. */
+    /**
+     * Matches the name {@code outdated-NAME-NUMBER} of a renamed file. The number distinguishes files that had the same
+     * name. It comes last, so that patterns of backup jobs, such as *.mfs, do not match.
+     */
     private static final Pattern RENAMED = Pattern.compile("outdated-(.+)-([0-9]{1,9})");
 
-    /** MooseFS's package installs this file. It would make {@code cp metadata.mfs* BACKUP} succeed. */
+    /**
+     * An empty metadata file that MooseFS's package installs. It is renamed too, because a backup job such as {@code cp
+     * metadata.mfs* BACKUP} would otherwise copy it and succeed.
+     */
     private static final String PLACEHOLDER = "metadata.mfs.empty";
 
     private static final String HIDDEN_PLACEHOLDER = "mfsha.empty";
@@ -127,7 +133,9 @@ public record OutdatedInstallation(Path directory) {
         if (!isMarked() || newest.isEmpty() || hasLiveMetadata()) {
             return;
         }
-        for (Renamed old : renamed) { // Changelogs come first, so they are complete as soon as there is a checkpoint.
+        // The changelogs are renamed before the checkpoint. After an interruption, a checkpoint therefore never lacks
+        // them.
+        for (Renamed old : renamed) {
             Path original = directory.resolve(old.originalName());
             if (old.number() == newest.getAsInt() && Files.notExists(original, NOFOLLOW_LINKS)) {
                 Files.move(old.file(), original, ATOMIC_MOVE);

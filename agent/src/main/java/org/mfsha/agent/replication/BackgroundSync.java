@@ -40,7 +40,8 @@ final class BackgroundSync {
     private void runFsync(ChangelogFile changelog, Consumer<String> onFailure) {
         try {
             var extent = Optional.of(new Extent(changelog, changelog.nextVersion()));
-            if (!extent.equals(synced) || changelog.hasFsyncFailed()) { // Another thread may have seen the failure.
+            // If another thread's fsync has failed, this call throws, so that the failure is reported here too.
+            if (!extent.equals(synced) || changelog.hasFsyncFailed()) {
                 changelog.force();
                 synced = extent;
             }

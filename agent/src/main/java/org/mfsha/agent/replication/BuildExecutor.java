@@ -89,8 +89,8 @@ final class BuildExecutor {
     }
 
     /**
-     * Like {@link #abandon}, but the next build waits until the running one has stopped, so that only one of them needs
-     * memory.
+     * Discards the result of the running build. Unlike after {@link #abandon}, the next build waits until the running
+     * one has stopped, so that two builds never need memory at the same time.
      */
     void invalidate() {
         obsolete = busy;

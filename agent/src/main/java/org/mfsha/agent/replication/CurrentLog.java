@@ -41,7 +41,10 @@ final class CurrentLog implements ReplicaLog {
         return log.append(line);
     }
 
-    /** A replacement that was downloaded may already have some of the entries. */
+    /**
+     * Appends the entries, except for those that the log already has. A log that was downloaded as a replacement may be
+     * ahead of the stream.
+     */
     @Override
     public synchronized void appendNext(List<ChangelogEntry> lines) throws IOException {
         long next = log.nextVersion();
@@ -61,7 +64,10 @@ final class CurrentLog implements ReplicaLog {
         return log.lineage();
     }
 
-    /** Repeats the caller's check, because a replacement may have brought entries that the new epoch does not have. */
+    /**
+     * Moves the log to a later epoch, unless it has diverged from that epoch. The caller has checked this too, but the
+     * log may have been replaced since by one with entries that the new epoch does not have.
+     */
     @Override
     public synchronized void enterEpoch(Lineage newLineage) throws IOException {
         if (!(newLineage.relationOf(log.position()) instanceof Lineage.Relation.Prefix)) {

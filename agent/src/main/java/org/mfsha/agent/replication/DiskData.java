@@ -99,7 +99,10 @@ record DiskData(
                 Optional.of(contents));
     }
 
-    /** Opens the leader log, and those of mfsmaster's many changelogs that continue the checkpoint. */
+    /**
+     * Opens the files of the leader log, and those changelogs of mfsmaster that have entries after the checkpoint.
+     * mfsmaster keeps many older changelogs, which are not needed.
+     */
     private static List<ChangelogFile> openLogs(ReplicaDirSource source, List<Path> leaderLogFiles) throws IOException {
         List<ChangelogFile> logs = new ArrayList<>();
         for (Path file : source.changelogs()) {
@@ -164,8 +167,10 @@ record DiskData(
     }
 
     /**
-     * Scans the files again, because a replica could not be built from them. Builds thereby alternate between a
-     * checkpoint that may have holes and the fsynced one, if the changelogs do not connect the two.
+     * Scans the files again, because a replica could not be built from them.
+     *
+     * <p>After a power failure, the newest checkpoint may have holes. If the changelogs do not lead from the last
+     * fsynced checkpoint to the newest one, successive scans alternate between these two checkpoints.
      */
     DiskData rescan() throws IOException {
         DiskData found = scanAll(
@@ -190,7 +195,8 @@ record DiskData(
     }
 
     /**
-     * Returns the changelog files, except for a {@link ReceivedLog} that has continued them since, in a later epoch.
+     * Returns the changelog files of this data. A {@link ReceivedLog} may have added a file to the directory since.
+     * That file is left out, because its entries belong to a later epoch.
      */
     List<Path> changelogs() throws IOException {
         return scanned.isPresent()
@@ -199,7 +205,11 @@ record DiskData(
                         .toList();
     }
 
-    /** Returns the first version to exclude from a replica, given the first one that is not committed, if any. */
+    /**
+     * Returns the first version to exclude when a replica is built from these files, or empty to use all entries.
+     *
+     * @param uncommitted the first version that is not part of the cluster's history, if there is one
+     */
     OptionalLong buildLimit(OptionalLong uncommitted) {
         return scanned.isPresent()
                 ? OptionalLong.of(Math.min(nextVersion, uncommitted.orElse(nextVersion)))

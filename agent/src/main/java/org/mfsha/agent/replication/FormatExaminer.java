@@ -14,7 +14,7 @@ import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
- * Has the metadata format of the installed mfsmaster determined as soon as another node runs a different version. The
+ * Determines the metadata format of the installed mfsmaster as soon as another node runs a different version. The
  * heartbeats then carry the format, so that an older standby can compare it with its own. Not thread-safe.
  */
 record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
@@ -36,7 +36,7 @@ record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
         });
     }
 
-    /** Returns false after a failure. */
+    /** Determines the format if it is unknown and a peer runs another version. Returns false if that has failed. */
     private boolean examineIfNeeded() throws InterruptedException {
         Optional<MasterRelease> installed = launcher.installedRelease();
         if (installed.isEmpty() || installed.get().format().isPresent() || !differsFromPeer(installed.get())) {

@@ -31,11 +31,11 @@ final class LogPreparation {
     private volatile boolean running;
 
     enum Outcome {
-        /** The files are continued where they are. */
+        /** New entries are appended in the existing directory. */
         CONTINUED,
         /** A new directory has replaced the files. */
         REPLACED,
-        /** The data has changed meanwhile. */
+        /** The node's data has changed during the preparation, so the result was discarded. */
         OBSOLETE,
         FAILED
     }
@@ -128,7 +128,8 @@ final class LogPreparation {
                 if (old.isPresent() && step.lost().isPresent()) {
                     UnreportedLoss.write(old.get().directory(), step.lost().get());
                 }
-                log.enterEpoch(log.lineage()); // The lineage file makes the directory the one that a restart uses.
+                // This writes the lineage file. From now on, a restarted agent uses this directory.
+                log.enterEpoch(log.lineage());
             }
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not complete replica " + log.directory(), e);

@@ -25,10 +25,16 @@ public final class OutdatedFilesMonitor implements AutoCloseable {
     private static final Logger LOG = System.getLogger(OutdatedFilesMonitor.class.getName());
     private static final long INTERVAL_MILLIS = 1_000;
 
-    /** The number of checks within which the kernel frees the memory of a large mfsmaster that was killed. */
+    /**
+     * The number of consecutive checks that may fail before that is reported. A large mfsmaster that was killed needs
+     * some seconds to exit, while the kernel frees its memory.
+     */
     static final int EXIT_CHECKS = 20;
 
-    /** The number of checks within which failover scripts start mfsmaster after they have stopped the metalogger. */
+    /**
+     * For this many checks after a metalogger was last seen, the start of mfsmaster is not blocked. The operator's
+     * failover scripts stop the metalogger first, and start mfsmaster within this time.
+     */
     static final int FAILOVER_CHECKS = 60;
 
     private final OutdatedInstallation installation;

@@ -13,13 +13,17 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.Route;
 
 /**
- * Has a standby reloaded from a new checkpoint if its real sizes are stale, because it cannot derive them from the
- * changelog. The standby can take over meanwhile. Not thread-safe.
+ * Requests a new checkpoint and a reload of the standby if the standby's real sizes are outdated. The real size of a
+ * file includes all its copies, and quotas can limit it. A standby cannot always derive it from the changelog. The
+ * standby can take over meanwhile. Not thread-safe.
  */
 final class RealSizeRefresher implements HotStandbyTask {
     private static final Logger LOG = System.getLogger(RealSizeRefresher.class.getName());
 
-    /** A node that was down may never learn that a recovery has ended. */
+    /**
+     * The leader's recovery is assumed to have ended when the standby is this old. A node that was down at the time may
+     * never learn of the end.
+     */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(30);
 
     private final SharedState shared;
@@ -60,7 +64,10 @@ final class RealSizeRefresher implements HotStandbyTask {
         }
     }
 
-    /** A save stops mfsmaster while it forks, which must not prolong a recovery. */
+    /**
+     * Returns whether the leader may be asked to save its metadata now. It may not during a recovery, which the fork
+     * for the save would prolong, or during a pause.
+     */
     private boolean maySave(Standby standby) {
         boolean recovering = standby.age().compareTo(RECOVERY_TIMEOUT) < 0
                 && cluster.history()

@@ -24,9 +24,9 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
- * Stores the leader's entries while no mfsmaster has loaded the replica. They go to a further changelog in the
- * replica's directory, which is named like a metalogger's, so that a scan, release 0.1.0 and {@code mfsmaster -a} all
- * read it. Thread-safe.
+ * Stores the leader's entries while no mfsmaster has loaded the replica. The entries go to an additional changelog file
+ * in the replica's directory. The file is named like a metalogger's changelog, because a restarted agent, release 0.1.0
+ * and {@code mfsmaster -a} all read such files. Thread-safe.
  */
 final class ReceivedLog implements ReplicaLog {
     private static final String PREFIX = "changelog_ml.";
@@ -44,11 +44,13 @@ final class ReceivedLog implements ReplicaLog {
     }
 
     /**
-     * Continues the files where they are, without reading their entries. The result takes over their open changelogs.
+     * Creates a log that appends to the existing replica directory, without copying or reading its entries. The result
+     * becomes the owner of the open changelogs in {@code data}.
      *
      * @param endOfHistory the first version that does not belong to the leader's history
      * @return empty if the files are damaged or contain entries that must be left out, so that they have to be copied
-     * @throws IOException also if only loading the files can show that they are intact
+     * @throws IOException after an I/O error, or if a power failure may have damaged the checkpoint. Only loading it
+     *     can show that it is intact
      */
     static Optional<ReceivedLog> continuing(DiskData data, long endOfHistory, ReplicaDirStore store)
             throws IOException {
@@ -61,7 +63,8 @@ final class ReceivedLog implements ReplicaLog {
             return Optional.empty();
         }
         for (ChangelogFile log : data.readableLogs()) {
-            log.force(); // Entries after a gap could not be loaded.
+            // If a power failure lost these entries, the new ones would follow a gap and could not be loaded.
+            log.force();
         }
         ReplicaDirSource source = data.source();
         if (data.scanned().isEmpty()
@@ -69,7 +72,8 @@ final class ReceivedLog implements ReplicaLog {
             return Optional.empty();
         }
         DurableFile.fsyncFile(source.checkpoint().path());
-        // A scan finds the leader log by the lineage, which is about to change.
+        // A scan finds the files of the leader log through the lineage, which is about to change. They are therefore
+        // linked into the replica's directory.
         var changelogs = source.changelogs().stream()
                 .filter(file -> !data.leaderLogFiles().contains(file));
         source = new ReplicaDirSource(source.checkpoint(), changelogs.toList(), source.ignored());
@@ -88,7 +92,8 @@ final class ReceivedLog implements ReplicaLog {
     }
 
     /**
-     * Returns whether the open logs lead from the checkpoint to the end, and a stopped master wrote nothing beyond it.
+     * Returns whether the open changelogs contain every entry from the checkpoint to the end of the data. For a former
+     * leader, its mfsmaster must also have written no later entry to its own changelog.
      */
     private static boolean endsWithReadableLogs(DiskData data, long checkpointVersion) throws IOException {
         long reached = checkpointVersion;
@@ -151,7 +156,10 @@ final class ReceivedLog implements ReplicaLog {
         tail.force();
     }
 
-    /** Closes the files, and removes the leader log's former names, which no lineage leads to any longer. */
+    /**
+     * Closes the files, and deletes the original names of the former leader log. Its entries remain in the links in the
+     * replica's directory, and no scan would find the original names any more.
+     */
     void release() throws IOException {
         snapshot().close();
         for (Path leaderLog : base.leaderLogFiles()) {
@@ -179,7 +187,8 @@ final class ReceivedLog implements ReplicaLog {
 
     /** Returns the data up to the current position. It shares the open files with this log. Does not block. */
     DiskData snapshot() {
-        // Read first: a lineage covers all entries that were appended before it was read.
+        // The position is read before the lineage. The lineage is then recent enough to include the epochs of all
+        // entries up to that position.
         long next = position.get().version();
         return new DiskData(
                 base.directory(),

@@ -4,11 +4,14 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Limits how often stale real sizes make the leader save and the standby reload, because users can cause them at any
- * rate. Times are nanoseconds of a monotonic clock. Not thread-safe.
+ * Limits how often outdated real sizes make the leader save its metadata and the standby reload it. Users can make
+ * these sizes outdated at any rate. Times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class ReloadLimit {
-    /** The leader's own loop over all files takes up to this long to correct a real size. */
+    /**
+     * The shortest time between two reloads. More frequent ones would gain little, because the leader's own loop over
+     * all files takes up to this long to correct a real size.
+     */
     private static final long INTERVAL = Duration.ofHours(1).toNanos();
 
     private OptionalLong reloadedAt = OptionalLong.empty();

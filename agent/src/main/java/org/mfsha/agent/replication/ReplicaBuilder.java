@@ -62,7 +62,10 @@ final class ReplicaBuilder {
         this.peers = peers;
     }
 
-    /** Makes a build end with a {@link CancellationException} if the condition holds while mfsmaster loads. */
+    /**
+     * Sets a condition that is polled while mfsmaster loads a replica. If it becomes true, the build ends with a
+     * {@link CancellationException}.
+     */
     void cancelLoadsWhile(BooleanSupplier condition) {
         obsolete = condition;
     }

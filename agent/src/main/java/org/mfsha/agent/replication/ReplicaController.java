@@ -76,7 +76,10 @@ public final class ReplicaController
     private static final int SCAN_TIMEOUT_MINUTES = 10;
     private static final Duration FINAL_FSYNC_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Covers hosts that boot at different speeds, and leaves most of the two minutes for which clients retry. */
+    /**
+     * How long this node waits for the other candidates after its host has lost power or crashed. It covers hosts that
+     * boot at different speeds, and leaves most of the two minutes for which clients retry.
+     */
     private static final Duration COLD_START_WAIT = Duration.ofSeconds(30);
 
     private volatile Config config;
@@ -250,7 +253,8 @@ public final class ReplicaController
         thread.run("scan the replicas on disk", () -> {
             try {
                 store.newestReplicaDir().ifPresent(this::loadFromDisk);
-                cluster.events().selfChanged(); // The core must know the position before it replies to another node.
+                // The core must know this node's log position before it replies to another node.
+                cluster.events().selfChanged();
             } finally {
                 scanned.countDown();
             }
@@ -604,7 +608,8 @@ public final class ReplicaController
 
     private void fsyncAfterClose() {
         try {
-            // With external election, a second master may have served at the same time.
+            // No final position is recorded with external election, because a second master may have acknowledged
+            // changes at the same time.
             Optional<Position> end = config.cluster().isExternal()
                     ? Optional.empty()
                     : shared.state.ifServing().flatMap(ActiveMaster::finalPosition);

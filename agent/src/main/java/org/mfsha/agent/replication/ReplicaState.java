@@ -50,7 +50,8 @@ sealed interface ReplicaState {
                 new AvailableLog(data.lineage(), false, data.readableLogs(), data.nextVersion());
             case Receiving(ReceivedLog log) -> new OnDisk(log.snapshot()).availableLog();
             case Hot(Standby standby) -> {
-                long end = standby.position().version(); // Read first, so that the lineage covers it.
+                // The end is read before the lineage, so that the lineage includes the epochs of all entries up to it.
+                long end = standby.position().version();
                 yield new AvailableLog(standby.lineage(), false, List.of(standby.changelog()), end);
             }
             case Serving(ActiveMaster activeMaster) ->

@@ -31,8 +31,8 @@ final class RollbackRules {
      * @param epoch the last epoch of the requested timeline
      * @param metadataId the ID of the served metadata
      * @param endOfLog the version that the served metadata has reached
-     * @throws IOException unless that version can be restored. The rollback could then not be undone, and might not
-     *     reserve all inode numbers and chunk IDs that clients know
+     * @throws IOException if the version {@code endOfLog} cannot be restored. The rollback could then not be undone,
+     *     and might not reserve all inode numbers and chunk IDs that clients know
      */
     static Timeline source(Catalogue catalogue, long epoch, long metadataId, long endOfLog) throws IOException {
         Timeline newest = catalogue.timelineEndingAt(Optional.empty());
@@ -64,7 +64,7 @@ final class RollbackRules {
                 + ". To undo this, run: mfsha rollback --version " + endOfLog;
     }
 
-    /** Returns the error for a rollback that an election has overtaken. */
+    /** Returns the error for a rollback that did not take place because another leader was elected first. */
     static IOException cancelled() {
         return new IOException("the leader has changed, so the metadata was not rolled back: run the command again");
     }

@@ -48,7 +48,10 @@ import org.mfsha.moosefs.files.ChangelogFile;
 final class StandbyController {
     private static final Logger LOG = System.getLogger(StandbyController.class.getName());
 
-    /** A new leader's first heartbeat, which shows that it serves, raises no event. */
+    /**
+     * How often the controller checks whether a new leader has started to serve. It must poll, because the heartbeat
+     * that shows this raises no event.
+     */
     private static final Duration LEADER_POLL_INTERVAL = Duration.ofMillis(50);
 
     private static final int LEADER_POLLS = 60;
@@ -119,7 +122,10 @@ final class StandbyController {
         this.replicator = new Replicator(config, shared, logFetchClient, unmanagedMaster, cluster);
     }
 
-    /** Continues the work that the previous agent has left unfinished. */
+    /**
+     * Starts the controller. It first reports lost entries that a previous run of the agent has left unreported, and
+     * then builds the replica.
+     */
     void start() throws IOException {
         preparation.reportLosses();
         reconcile();
@@ -251,7 +257,9 @@ final class StandbyController {
             coordinator.onLogPrepared(outcome == LogPreparation.Outcome.FAILED);
         }
         if (outcome == LogPreparation.Outcome.REPLACED) {
-            buildExecutor.invalidate(); // Its replica has a lower number, so a restart would not choose it.
+            // A running build is now useless: its directory has a lower number than the new one, so a restarted agent
+            // would not choose it.
+            buildExecutor.invalidate();
         }
         reconcile();
     }
@@ -316,7 +324,7 @@ final class StandbyController {
                 .map(DiskData::directory)
                 .orElseGet(() -> before.ifHot().orElseThrow().replica().directory());
         if (before.ifHot().isEmpty()) {
-            buildExecutor.invalidate(); // It may be loading a copy of these files.
+            buildExecutor.invalidate(); // A running build may be loading a copy of these files.
         }
         shared.state = new ReplicaState.NoData();
         shared.notReadyReason = "rebuilding the replica: " + reason;
@@ -407,7 +415,8 @@ final class StandbyController {
                         "handle the exit of the standby mfsmaster", () -> onStandbyFailed(standby, reason, false)));
         CompletableFuture<Void> lossReported = preparation.lossReported();
         try {
-            reconcile(); // Starts replication first, because a large mfsmaster exits slowly.
+            // Replication starts before the old standby is released, because a large mfsmaster exits slowly.
+            reconcile();
         } finally {
             StandbySwap.release(before); // Until the state changed, other threads could use the old data.
             Workers.startVirtual("quarantine", () -> {
@@ -466,7 +475,10 @@ final class StandbyController {
         }
     }
 
-    /** Lowers the reported position if the files no longer reach it. Other nodes would wait for the missing entries. */
+    /**
+     * Scans the local files again, because they may be damaged, and reports the position that they really reach.
+     * Otherwise other nodes would wait for entries that this node cannot provide.
+     */
     private void distrustLocalFiles(String reason) throws IOException {
         if (shared.state instanceof ReplicaState.Receiving) {
             stopFollowing(reason);
@@ -497,7 +509,10 @@ final class StandbyController {
         }
     }
 
-    /** If so, its failure is no evidence against the files, which remain the second copy of the leader's changes. */
+    /**
+     * Returns whether the standby's mfsmaster is too old for the leader's metadata. If so, an entry that it rejects
+     * does not show that the files are damaged, and they still count as the second copy.
+     */
     private boolean isMasterTooOld() {
         return builder.runningTooOldReason(shared).isPresent();
     }

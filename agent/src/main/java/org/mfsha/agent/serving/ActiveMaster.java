@@ -63,7 +63,10 @@ public final class ActiveMaster implements AutoCloseable {
 
     private static final Duration STOP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
 
-    /** A save uses no CPU time while the disk is busy. After this time, mfsmaster is considered hung. */
+    /**
+     * mfsmaster counts as hung if it uses no CPU time for this long while it saves its metadata. The time is long,
+     * because a save uses no CPU time while it waits for a busy disk.
+     */
     private static final Duration SAVE_STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private static final long REPLY_QUEUE_POLL_MILLIS = 2;
@@ -85,7 +88,10 @@ public final class ActiveMaster implements AutoCloseable {
     private volatile Lineage lineage;
     private volatile Optional<Position> drainedAt = Optional.empty();
 
-    /** Whether {@link #saveAndExit} has run. The save rotates the changelog, so that its end may be missed. */
+    /**
+     * Whether {@link #saveAndExit} has asked mfsmaster to save. mfsmaster then rotates its changelog, so the agent may
+     * miss the last entries.
+     */
     private volatile boolean wasAskedToSave;
 
     /**
@@ -170,7 +176,10 @@ public final class ActiveMaster implements AutoCloseable {
         recovery.watchHeldReplies(sync::heldSinceNanos);
     }
 
-    /** Restores the operator's setting for each {@link StartupTimer} when its time has passed. */
+    /**
+     * Schedules the end of each {@link StartupTimer} override. When its time has passed, mfsmaster is reloaded with the
+     * operator's own value for that setting.
+     */
     void scheduleEndOfOverrides(MasterLauncher launcher) {
         for (StartupTimer timer : StartupTimer.values()) {
             retries.runAfter(launcher.overrideDuration(timer), "could not restore " + timer.key(), () -> {
@@ -341,8 +350,8 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /**
-     * Lets mfsmaster save its metadata, and waits for its exit. Returns earlier if mfsmaster does not work, in which
-     * case the changelogs are the only record, as after any other stop.
+     * Lets mfsmaster save its metadata, and waits for its exit. Does nothing if mfsmaster is unhealthy, and stops
+     * waiting if it hangs. The latest changes are then only in the changelogs, as after any other stop.
      *
      * @param mayContinue polled every second; the wait ends when it returns false
      */
@@ -351,7 +360,7 @@ public final class ActiveMaster implements AutoCloseable {
             return;
         }
         wasAskedToSave = true;
-        health.close(); // It would take the closed ports for a hang.
+        health.close(); // The health check would mistake the closed ports for a hang.
         var exited = new CountDownLatch(1);
         var _ = master().stopped().thenRun(exited::countDown);
         master().terminate();
@@ -378,7 +387,7 @@ public final class ActiveMaster implements AutoCloseable {
      * @return empty unless mfsmaster has exited, and there is no sign that its changelog may be incomplete
      */
     public Optional<Position> finalPosition() {
-        // The guard has exited, but another thread reads its last report.
+        // The guard has exited, but another thread may still be reading its report of mfsmaster's exit.
         boolean hasExited = master().exited()
                 .thenApply(_ -> true)
                 .completeOnTimeout(false, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -29,7 +29,10 @@ final class ChunkOperationResolver {
     private static final Logger LOG = System.getLogger(ChunkOperationResolver.class.getName());
     private static final long POLL_MILLIS = 100;
 
-    /** The search may restore the metadata twice. It gets this much time, and a multiple of the standby's load time. */
+    /**
+     * The time limit of the search for the chunks that lost operations have replaced. The limit is this time plus
+     * {@link #SEARCH_TIME_FACTOR} times the standby's load time, because the search may restore the metadata twice.
+     */
     private static final Duration MIN_SEARCH_TIME = Duration.ofMinutes(1);
 
     private static final int SEARCH_TIME_FACTOR = 10;
@@ -48,7 +51,8 @@ final class ChunkOperationResolver {
      *
      * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
      * @param proxied whether the recovery proxy will handle the clients' requests
-     * @param isLeader ends the search for previous chunks when it returns false
+     * @param isLeader polled during the search for the chunks that the lost operations have replaced; the search ends
+     *     when it returns false
      */
     static ChunkResolution run(
             Standby standby,
@@ -105,7 +109,8 @@ final class ChunkOperationResolver {
                         update(() -> check.replied(server, operation, presence));
                         break;
                     }
-                    Thread.sleep(POLL_MILLIS); // An overloaded chunkserver does not say when to try again.
+                    // The chunkserver is busy, and its reply does not state when to try again.
+                    Thread.sleep(POLL_MILLIS);
                 }
             }
         } catch (InterruptedException e) {
@@ -132,7 +137,11 @@ final class ChunkOperationResolver {
         }
     }
 
-    /** An interrupted search fails like any other, so the check still returns what it has found. */
+    /**
+     * Runs {@link ChunkOperationCheck#resolve} in another thread, and interrupts it when the limit has passed or this
+     * node is no longer the leader. The check treats an interrupt like a read error, so it still returns what it has
+     * found.
+     */
     private static ChunkResolution resolve(
             ChunkOperationCheck check,
             MetadataSource source,

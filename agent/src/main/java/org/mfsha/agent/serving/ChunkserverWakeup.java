@@ -17,8 +17,8 @@ import org.mfsha.moosefs.wire.ChunkserverProbe;
 
 /**
  * Connects once to each chunkserver that is absent after a takeover, so that it notices a dead connection to a previous
- * master. The tickles do not suffice, because the new leader may not know that connection. {@link #runUntil} needs a
- * dedicated thread.
+ * master. The new leader also resets such connections directly, but only those that the previous leader has reported to
+ * it. {@link #runUntil} needs a dedicated thread.
  *
  * <p>A chunkserver checks the timeouts of that connection only when {@code poll} reports an event on any of its sockets
  * (main.c, mainloop, 4.59.2; 3.0.117 checks them every 10 ms). It sends nothing while it waits for the reply to its
@@ -27,7 +27,10 @@ import org.mfsha.moosefs.wire.ChunkserverProbe;
 final class ChunkserverWakeup {
     private static final Logger LOG = System.getLogger(ChunkserverWakeup.class.getName());
 
-    /** A chunkserver tests a connection only if it has sent nothing for a second (masterconn.c, masterconn_serve). */
+    /**
+     * The delay before the first attempt. An earlier one would have no effect, because a chunkserver tests its
+     * connection to the master only after it has sent nothing for a second (masterconn.c, masterconn_serve).
+     */
     private static final long FIRST_DELAY_MILLIS = 1_000;
 
     private static final long MAX_DELAY_MILLIS = Duration.ofMinutes(1).toMillis();

@@ -14,7 +14,10 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
  * {@link #check} is called by one thread; {@link #problem} may be called by any thread.
  */
 final class ChunkserverWatch {
-    /** Longer than the default MASTER_RECONNECTION_DELAY of 5 s (masterconn.c, 3.0.117). */
+    /**
+     * How long no chunkserver may be connected before that is reported. Longer than the default
+     * MASTER_RECONNECTION_DELAY of 5 s (masterconn.c, 3.0.117).
+     */
     static final long GRACE_NANOS = Duration.ofSeconds(7).toNanos();
 
     private static final Logger LOG = System.getLogger(ChunkserverWatch.class.getName());
@@ -33,7 +36,12 @@ final class ChunkserverWatch {
         this.connectedAtNanos = nowNanos;
     }
 
-    /** @param anyConnection whether the kernel lists a connection to the chunkserver port, which saves the request */
+    /**
+     * Updates {@link #problem}.
+     *
+     * @param anyConnection whether the kernel lists a connection to the chunkserver port. If so, mfsmaster need not be
+     *     asked for its list
+     */
     void check(boolean anyConnection, long nowNanos) {
         if (anyConnection) {
             connectedAtNanos = nowNanos;

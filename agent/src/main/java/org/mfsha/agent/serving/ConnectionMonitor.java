@@ -76,7 +76,10 @@ final class ConnectionMonitor {
         this.currentEpoch = currentEpoch;
     }
 
-    /** Returns the outages that no takeover repairs. */
+    /**
+     * Returns the outages that this monitor has found and that no switchover is ending: the leader is isolated without
+     * a successor, or no chunkserver is connected.
+     */
     Stream<Problem> problems() {
         return Stream.concat(
                 switchoverProblem.stream().map(ProblemId.LEADER_ISOLATED::problem),
@@ -123,8 +126,8 @@ final class ConnectionMonitor {
     }
 
     /**
-     * Reports if clients cannot reach this node. If the nodes have a separate network, the others still
-     * reach this node over it, so none of them would take over.
+     * Requests a switchover if clients cannot reach this node, and records a problem if none is possible. No failover
+     * would happen by itself if the nodes have a separate network, because they still reach this node over it.
      */
     private void reportIsolation() throws IOException {
         Optional<String> secondary = virtualIp.secondaryLinkProblem();

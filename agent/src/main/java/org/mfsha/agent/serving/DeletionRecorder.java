@@ -15,15 +15,19 @@ import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.moosefs.recovery.DeletionScanner;
 
 /**
- * Passes the deletions of any mfsmaster that serves at the virtual IP on this host to the {@link DeletionRecord}. It
- * runs for as long as the agent does, so it adds no work to a takeover, and also covers an mfsmaster that will be
- * adopted. {@link #run} needs a dedicated thread; the other methods may be called by any thread.
+ * Intercepts the commands with which mfsmaster deletes chunk copies, and passes them to the {@link DeletionRecord}. It
+ * covers any mfsmaster that serves at the virtual IP on this host, including one that has not been adopted yet. It runs
+ * for as long as the agent does, so a takeover need not start it. {@link #run} needs a dedicated thread; the other
+ * methods may be called by any thread.
  */
 public final class DeletionRecorder implements AutoCloseable {
     private static final Logger LOG = System.getLogger(DeletionRecorder.class.getName());
     private static final long CHECK_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    /** Bounds the delay of the first command while segments keep arriving. */
+    /**
+     * The maximum number of segments that are read before the recorded deletions are sent to the other nodes. This
+     * bounds the delay of the first command while segments keep arriving.
+     */
     private static final int MAX_BATCH = 64;
 
     private final VirtualIp virtualIp;
@@ -66,7 +70,8 @@ public final class DeletionRecorder implements AutoCloseable {
                     problem = Optional.empty();
                     read(queue);
                 } catch (IOException e) {
-                    // The first attempts can precede the restoration of a flushed ruleset.
+                    // The first failures are not reported. They are normal after another program has flushed the
+                    // nftables ruleset, until the agent has restored it.
                     if (++failures == 5 && closed.getCount() > 0) {
                         problem = Optional.of("could not record the deletions of mfsmaster, so a takeover can destroy"
                                 + " chunk copies: " + Failures.message(e));

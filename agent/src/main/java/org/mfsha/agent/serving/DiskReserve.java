@@ -51,9 +51,9 @@ final class DiskReserve {
     /**
      * @param files supply the current path of each growing file; a file that has been renamed no longer grows
      * @param isIncomplete returns whether entries are missing from mfsmaster's changelog, for any reason
-     * @param report receives the problem, and returns why no switchover has started. Called while preallocation fails,
-     *     but only if it has succeeded before on this leader: the previous leader may have switched over for the same
-     *     reason.
+     * @param report requests a switchover because of the given problem, and returns why none has started. A failed
+     *     preallocation is passed to it only if an earlier one has succeeded on this leader. Otherwise two nodes with
+     *     full disks would keep switching over to each other
      */
     DiskReserve(List<Supplier<Path>> files, BooleanSupplier isIncomplete, Function<String, Optional<String>> report) {
         this.files = files.stream().map(GrowingFile::new).toList();

@@ -49,7 +49,7 @@ final class HealthCheck implements AutoCloseable {
 
     /** Receives the reports of a hang. */
     interface HangListener {
-        /** Returns why mfsmaster is not killed; empty if it is. */
+        /** Handles a hang, and returns why mfsmaster is kept running. Returns empty if it is being killed. */
         Optional<String> onHang(String description, Duration lasted);
     }
 

@@ -51,7 +51,10 @@ public final class LeaderController {
     /** Limits each step of a takeover other than the replay. Only an unresponsive disk makes one take longer. */
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Saving 100 million inodes takes several minutes. */
+    /**
+     * The longest time for which mfsmaster may save its metadata in {@link #saveAndStop}. Saving 100 million inodes
+     * takes several minutes.
+     */
     public static final Duration SAVE_TIMEOUT = Duration.ofMinutes(15);
 
     private static final Duration TERMINATION_REPORT_PERIOD = Duration.ofDays(1);
@@ -479,7 +482,7 @@ public final class LeaderController {
     /**
      * Lets a serving mfsmaster save its metadata and exit, so that a plain mfsmaster can load it without a replay.
      * Unlike the other methods, this one blocks, for up to {@link #SAVE_TIMEOUT}. The core must keep renewing the lease
-     * meanwhile. The exit is not reported to it, so the agent must shut down afterwards.
+     * meanwhile. The core is not informed of mfsmaster's exit, so the caller must shut the agent down afterwards.
      */
     public void saveAndStop() {
         Optional<ActiveMaster> serving = replica.activeMaster();

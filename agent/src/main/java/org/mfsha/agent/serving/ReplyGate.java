@@ -5,8 +5,9 @@ import java.util.Optional;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
 
 /**
- * Decides what happens to mfsmaster's replies after an error has made it unknown which entries they depend on: strict
- * mode holds them while the error lasts, and otherwise synchronous replication ends. Thread-safe.
+ * Decides whether mfsmaster's replies may be released after an error in synchronous replication. After such an error,
+ * the agent does not know which changelog entries a reply depends on. In strict mode, the replies are held for as long
+ * as the error lasts. In any other mode, synchronous replication ends. Thread-safe.
  */
 final class ReplyGate {
     private static final Duration LONG_WAIT = Duration.ofSeconds(3);
@@ -19,7 +20,10 @@ final class ReplyGate {
         this.mode = mode;
     }
 
-    /** Applies a mode that the operator has changed. An error that persists is found again. */
+    /**
+     * Applies a mode that the operator has changed. Unless the new mode is strict, the recorded error is cleared; the
+     * next check finds it again if it persists.
+     */
     synchronized void setMode(Mode newMode) {
         if (newMode != Mode.STRICT) {
             failure = Optional.empty();

@@ -67,7 +67,10 @@ final class RetryUntilDone {
         start(delay, ProblemId.LEADER_TASK_FAILED, problem, attempt);
     }
 
-    /** Runs an operation in the background that clients wait for, so that its failure is an outage. */
+    /**
+     * Runs an operation in the background and retries it until it succeeds. Clients are waiting for the operation, so a
+     * failure is reported as an outage.
+     */
     void unblockClients(String problem, Attempt attempt) {
         start(Duration.ZERO, ProblemId.CLIENTS_BLOCKED, problem, attempt);
     }

@@ -133,7 +133,9 @@ final class SyncController {
     }
 
     /**
-     * Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; an earlier time if replies are dropped.
+     * Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}, or empty if no reply is held. If strict
+     * mode drops all replies because synchronous replication is not running, returns the time at which this object was
+     * created.
      */
     Optional<Long> heldSinceNanos() {
         return syncReplication

@@ -44,7 +44,10 @@ final class SyncReplication implements AutoCloseable {
      */
     private static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
 
-    /** Only limits how long the thread outlives this object, because every change of the ruleset ends the wait. */
+    /**
+     * The longest wait for a change of the nftables ruleset. A change ends the wait at once, so this only determines
+     * how soon the thread notices that this object was closed.
+     */
     private static final Duration RULESET_WATCH_TIMEOUT = Duration.ofSeconds(3);
 
     private static final long CHECK_INTERVAL_MILLIS = 50;

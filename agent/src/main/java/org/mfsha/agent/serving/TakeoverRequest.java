@@ -95,8 +95,9 @@ public record TakeoverRequest(
     }
 
     /**
-     * Returns this request with {@link #hasAllAcked} set if the previous leader has shut down, and this node has its
-     * whole log.
+     * Returns a copy with {@link #hasAllAcked} set if this node is known to have the previous leader's whole log. That
+     * is the case if the previous leader has reported a clean shutdown at exactly the position from which this node
+     * continues. Otherwise returns this request.
      *
      * @param finalPositionOf returns the position at which a node last shut down as the leader, if that is known
      */
@@ -122,8 +123,11 @@ public record TakeoverRequest(
     }
 
     /**
-     * Returns whether the previous leader has sent the replies to all changes. A switchover does so only for that
-     * leader's own changes. Those of its predecessor may be resent until its recovery has completed.
+     * Returns whether clients have received the replies to all changes in the changelog, so that they will resend none
+     * of these requests.
+     *
+     * <p>This requires a switchover, which delivers the replies to the previous leader's own changes. That leader's
+     * recovery must also have completed, because clients may otherwise still resend requests from the takeover before.
      *
      * @param history returns the takeover that started an epoch
      */

@@ -21,7 +21,11 @@ public final class ColdStartMarker {
     private final String bootId;
     private volatile boolean cold;
 
-    /** Reads the file, which contains one of the two keywords or the boot during which an agent was running. */
+    /**
+     * Reads the marker file, and records that an agent is running. The file contains {@code cold}, {@code synced}, or
+     * the ID of the boot in which an agent was running. The ID of an earlier boot means that the host went down before
+     * that agent had stopped.
+     */
     ColdStartMarker(Path file, String bootId) {
         this.file = file;
         this.bootId = bootId;

@@ -8,9 +8,9 @@ import java.util.Optional;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
- * Stores on one node that {@code mfsha leave --master} is dissolving the cluster. The node that runs the command is the
- * <i>last leader</i>. It first makes all other nodes with metadata record its name, which keeps them from taking over,
- * and then records its own epoch. Thread-safe. Only one process may modify each of the two records.
+ * Stores this node's record that {@code mfsha leave --master} is dissolving the cluster. The node that runs the command
+ * is the <i>last leader</i>. It first makes all other nodes with metadata record its name, which keeps them from taking
+ * over, and then records its own epoch. Thread-safe. Only one process may modify each of the two records.
  */
 public final class Dissolution {
     /** The start of the {@link #blocker}. */
@@ -65,7 +65,7 @@ public final class Dissolution {
         DurableFile.write(lastLeaderFile, List.of(Long.toString(epoch)));
     }
 
-    /** Undoes {@link #recordLastLeader}. It must precede anything that lets another node take over again. */
+    /** Undoes {@link #recordLastLeader}. Call this before any step that lets another node take over again. */
     public void forgetLastLeader() throws IOException {
         delete(lastLeaderFile);
     }

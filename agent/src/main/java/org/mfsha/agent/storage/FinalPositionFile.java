@@ -10,10 +10,10 @@ import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
- * Stores the position at which this node's log ended when its agent last shut down as the leader. An agent never
- * serves again in an epoch from before its start, so the statement stays true, and the file is never deleted. The next
- * leader uses it as evidence that it has every acknowledged entry. Errors are only logged, because a takeover without
- * that evidence is safe. Not thread-safe.
+ * Stores the position at which this node's log ended when its agent last shut down as the leader. If the next leader
+ * continues from this position, it has every acknowledged entry. The file is never deleted: a restarted agent never
+ * serves in the old epoch again, so that epoch cannot get further entries. Errors are only logged, because a takeover
+ * without that evidence is safe. Not thread-safe.
  *
  * @param dataPath the agent's DATA_PATH
  */

@@ -101,9 +101,14 @@ public final class ProtectedPaths {
         }
     }
 
-    /** @param isTraversed whether only an existing entry of this directory matters, and not its other contents */
+    /**
+     * Returns how another user could modify one component of a path, or empty if none can.
+     *
+     * @param isTraversed whether the path only leads through this directory. The sticky bit is then sufficient
+     *     protection
+     */
     private static Optional<String> weaknessOf(Path path, boolean isTraversed) throws IOException {
-        // One call, because another user may be able to replace the entry between two.
+        // Mode and owner are read in one call, because another user may be able to replace the entry between two calls.
         Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,uid", NOFOLLOW_LINKS);
         if (!isTrusted(attributes.get("uid"))) {
             return Optional.of(describeOwner(path));

@@ -73,7 +73,10 @@ public final class RejectedEntries {
         notifyAll();
     }
 
-    /** Returns the {@link #blocking} entry. Waits for one until the timeout, but only while {@link #isUnresolved}. */
+    /**
+     * Returns the {@link #blocking} entry. If there is none but {@link #isUnresolved} is true, waits up to the timeout
+     * for the standby to reject another entry.
+     */
     public synchronized Optional<RejectedEntry> awaitBlocking(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (blocking.isEmpty() && isUnresolved() && deadline - System.nanoTime() > 0) {

@@ -31,7 +31,7 @@ public record ReplicaContents(
         try {
             synced = SyncedCheckpoint.open(directory).map(newest::startingAt).orElse(newest);
         } catch (MetadataException _) {
-            synced = newest; // The source lists the link among its ignored files.
+            synced = newest; // The fsynced checkpoint is unreadable. The source lists it among its ignored files.
         }
         ReplicaContents contents = of(synced, false);
         return trustUnsynced && contents.nextVersion() < newest.checkpoint().version() ? of(newest, true) : contents;

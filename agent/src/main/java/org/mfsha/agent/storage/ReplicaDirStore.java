@@ -214,7 +214,7 @@ public final class ReplicaDirStore {
     public Path archive(Path source, String label) throws IOException {
         String name = source.getFileName() + "-" + TIMESTAMP_FORMAT.format(Instant.now()) + "-" + label;
         Path target = root.resolve("archive").resolve(name);
-        // After a power failure, a discarded replica must not be the newest one again.
+        // The move must be durable. Otherwise a discarded replica could be the newest one again after a power failure.
         DurableFile.move(source, target);
         return target;
     }

@@ -32,7 +32,10 @@ import org.mfsha.moosefs.wire.MetaloggerEvent;
  */
 public final class ChangelogStream implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ChangelogStream.class.getName());
-    /** Also the time after which a silent connection is replaced, if entries are known to be missing. */
+    /**
+     * The longest wait for a message from mfsmaster. If none arrives although mfsmaster is known to have newer entries,
+     * the connection is replaced.
+     */
     private static final Duration READ_TIMEOUT = Duration.ofMillis(200);
 
     private static final long RECONNECT_MILLIS = 50;
@@ -69,7 +72,10 @@ public final class ChangelogStream implements AutoCloseable {
     /** Whether entries have been appended since the listener was last notified. */
     private boolean notificationPending;
 
-    /** Each known version causes at most one reconnection, because mfsmaster may be hung. */
+    /**
+     * The last {@link GapFiller#knownVersion} because of which a silent connection was replaced. Each version causes at
+     * most one reconnection, because reconnecting does not help if mfsmaster is hung.
+     */
     private long reconnectedFor;
 
     private long lastNotifiedNanos = System.nanoTime() - NOTIFY_INTERVAL.toNanos();
@@ -127,7 +133,10 @@ public final class ChangelogStream implements AutoCloseable {
         /** Called after new entries have been appended to the sink. */
         void onAdvanced();
 
-        /** Called when the sink has all entries before {@code nextVersion}; with 0 to suspend acknowledgements. */
+        /**
+         * Called when the sink has all entries before {@code nextVersion}. The value 0 means that no further entries
+         * may be acknowledged until the next call.
+         */
         default void onStored(long nextVersion) {}
 
         /**
@@ -407,8 +416,9 @@ public final class ChangelogStream implements AutoCloseable {
     }
 
     /**
-     * Gives up a connection that does not deliver existing entries. After a network failure, TCP may wait as long again
-     * as the failure has lasted before it retransmits (RFC 6298, section 5.5).
+     * Throws an exception if the connection has delivered nothing although mfsmaster has newer entries, so that the
+     * caller reconnects. That is faster than waiting for TCP. After a network failure, its next retransmission can take
+     * as long as the failure has lasted (RFC 6298, section 5.5).
      */
     private void failIfSilent(MetaloggerClient connection, long expected) throws IOException {
         listener.onStored(0); // An entry that arrives after the check is discarded, so it must not be acknowledged.

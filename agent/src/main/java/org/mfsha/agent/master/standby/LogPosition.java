@@ -42,7 +42,10 @@ public final class LogPosition {
         position = new Position(lineage.epoch(), changelog.nextVersion());
     }
 
-    /** Implements {@link ReplicaLog#enterEpoch}. The entries come first, so that a saved epoch never lacks them. */
+    /**
+     * Implements {@link ReplicaLog#enterEpoch}. The entries are fsynced before the lineage is saved, so that after a
+     * crash, the replica never claims an epoch whose preceding entries it lacks.
+     */
     public void enterEpoch(Lineage newLineage) throws IOException {
         changelog.force();
         store.saveLineage(directory, newLineage);

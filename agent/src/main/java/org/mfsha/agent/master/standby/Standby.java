@@ -164,7 +164,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         });
     }
 
-    /** The repair needs space for a copy. A full disk must not prevent a load, which usually succeeds without it. */
+    /**
+     * Applies {@link CheckpointRepair} to the checkpoint. A failure is only logged. The repair needs disk space for a
+     * copy, and a full disk must not prevent the load, which usually succeeds without the repair.
+     */
     private static void repair(Path checkpoint) {
         try {
             Set<String> repaired = CheckpointRepair.apply(checkpoint);
@@ -200,7 +203,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 : new IOException(message);
     }
 
-    /** Returns the entry, with its client, at which mfsmaster has exited; empty if it has rejected none. */
+    /**
+     * Returns the entry that mfsmaster has rejected before it exited, together with the client that has caused it.
+     * Returns empty if it has rejected none.
+     */
     public synchronized Optional<RejectedEntry> rejectedEntry() {
         return rejectedEntry(master, changelog, takeoverEntries);
     }
@@ -319,7 +325,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                         + " may lose their open files or wait up to two minutes to write; upgrade mfsha");
     }
 
-    /** Excludes the takeover entries, which are removed again if the takeover fails. */
+    /** Returns the log position without the takeover entries, because they are removed again if the takeover fails. */
     @Override
     public Position position() {
         return position.get();
@@ -366,7 +372,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         position.enterEpoch(newLineage);
     }
 
-    /** Moves a standby whose replica is not valid yet to a lineage if that is later. Writes nothing. */
+    /**
+     * Changes the lineage in memory, if the new one has a later epoch. This is for a new standby that is still catching
+     * up, whose lineage is saved only when it replaces the current replica.
+     */
     public synchronized void adoptLineage(Lineage newLineage) {
         if (newLineage.epoch() > position.lineage().epoch()) {
             position.adopt(newLineage);
@@ -463,7 +472,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return takeoverEntries.checkChunkOperations(lost, lostHost, proxied);
     }
 
-    /** Returns a reader for the past of this replica. Replication must have stopped. */
+    /**
+     * Returns a reader for the changelog and the earlier states of this replica's metadata. Replication must have
+     * stopped.
+     */
     public MetadataSource metadata(MasterLauncher launcher) {
         return new StandbyMetadata(replica, store, launcher);
     }

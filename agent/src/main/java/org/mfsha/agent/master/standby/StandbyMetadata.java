@@ -22,13 +22,13 @@ import org.mfsha.moosefs.layout.FileChunks;
 import org.mfsha.moosefs.takeover.MetadataSource;
 
 /**
- * Reads the past of a standby's replica from its files, and from restores of temporary copies. An interrupt ends the
- * work with an {@link IOException}. Not thread-safe.
+ * Reads the changelog and the earlier states of a standby's metadata. For any state other than that of the checkpoint,
+ * it lets mfsmaster restore a temporary copy. An interrupt ends the work with an {@link IOException}. Not thread-safe.
  */
 record StandbyMetadata(ReplicaDir replica, ReplicaDirStore store, MasterLauncher launcher) implements MetadataSource {
     private static final Logger LOG = System.getLogger(StandbyMetadata.class.getName());
 
-    /** The caller has a shorter limit. */
+    /** Effectively no limit, because the caller interrupts the restore when its own, shorter limit has passed. */
     private static final Duration RESTORE_TIMEOUT = Duration.ofDays(1);
 
     @Override

@@ -25,8 +25,8 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * takeover. Thread-safe.
  *
  * <p>Peers are identified by their addresses, which can change with the leader. A container on a candidate has its own
- * address while that host is the leader, and otherwise the host's. Such peers count as reconnected if as many
- * additional ones have connected.
+ * address while that host is the leader, and otherwise the host's. For each peer whose address may have changed, one
+ * peer with an unexpected address therefore counts as its reconnection.
  */
 final class AbsentPeers {
     private static final Logger LOG = System.getLogger(AbsentPeers.class.getName());
@@ -62,7 +62,11 @@ final class AbsentPeers {
     private final Predicate<String> mayChange;
     private volatile Optional<String> problem = Optional.empty();
 
-    /** @param mayChange tests whether the peer that had an address may have another one now */
+    /**
+     * Creates the monitor.
+     *
+     * @param mayChange tests whether the peer that had the given address may connect to this leader from another one
+     */
     AbsentPeers(List<Peer> expected, Source source, Predicate<String> mayChange) {
         this.expected = expected;
         this.absent = new ArrayList<>(expected);
@@ -70,7 +74,10 @@ final class AbsentPeers {
         this.mayChange = mayChange;
     }
 
-    /** Returns false only for another host in the virtual IP's network, which reaches every leader directly. */
+    /**
+     * Returns whether the peer with this address may connect to the new leader from another address. That is ruled out
+     * only for another host in the virtual IP's subnet, which reaches every leader directly.
+     */
     static boolean mayChange(String address, InetAddress virtualIp, List<AssignedAddress> local) {
         Inet4Address peer = Inet4Address.ofLiteral(address);
         return local.stream().anyMatch(own -> own.address().equals(peer))

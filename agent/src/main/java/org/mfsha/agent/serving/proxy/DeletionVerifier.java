@@ -36,7 +36,10 @@ final class DeletionVerifier {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final long INTERVAL_MILLIS = 250;
 
-    /** Listing the connections is expensive, and a chunkserver tries to reconnect only every 5 s by default. */
+    /**
+     * The chunkservers' connections are listed only once in this many rounds. Listing them is expensive, and a
+     * chunkserver tries to reconnect only every 5 s by default.
+     */
     private static final int ROUNDS_PER_LISTING = 4;
 
     private final VirtualIp virtualIp;
@@ -57,7 +60,10 @@ final class DeletionVerifier {
         this.closed = closed;
     }
 
-    /** Runs until the node stops serving, because a chunkserver, or a node with further deletions, may return late. */
+    /**
+     * Verifies deletions until this node stops serving. The work does not end with the recovery, because a chunkserver
+     * may return late, and so may a node that has recorded further deletions.
+     */
     void run() {
         try {
             for (long round = 0; !closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS); round++) {
@@ -110,7 +116,7 @@ final class DeletionVerifier {
 
     private synchronized void advance(ChunkserverList list, List<String> sources, long requestedAt) {
         if (closed.getCount() == 0) {
-            return; // The record may already belong to a later leadership.
+            return; // This node has stopped serving. If it serves again, another verifier owns the record.
         }
         check.observe(list, sources, requestedAt);
         Set<Deletion> inherited = record.inherited();
@@ -171,11 +177,15 @@ final class DeletionVerifier {
         }
     }
 
-    /** Returns what chunk jobs must still wait for. Call this only when registration has finished. */
+    /**
+     * Returns what mfsmaster must still wait for before it may replicate and delete chunks, or empty if it may start.
+     * Call this only when registration has finished.
+     */
     synchronized Optional<String> blockerAfterRegistration() {
         long now = BootClock.nanos();
         check.registrationFinished(now);
-        boolean collected = record.isCollected(now); // First, so that the deletions include the collected ones.
+        // Checked before the deletions are read, so that they include all those of the other nodes if it is true.
+        boolean collected = record.isCollected(now);
         return check.blocker(collected, record.inherited(), now);
     }
 

@@ -75,7 +75,10 @@ final class ProxyLoop {
     /** How long the last connections may take to reach mfsmaster, while no new client can connect. */
     private static final Duration LAST_CONNECT_TIMEOUT = Duration.ofMillis(100);
 
-    /** Shorter than each of the policy's timeouts for a client's next request. */
+    /**
+     * If synchronous replication holds a reply for this long, the policy's timeouts are suspended. The time is shorter
+     * than every timeout with which the policy waits for a client's next request.
+     */
     private static final Duration LONG_HOLD = Duration.ofMillis(300);
 
     /**

@@ -514,8 +514,9 @@ public final class Recovery implements AutoCloseable {
     }
 
     /**
-     * Suspends the proxy's timeouts while synchronous replication holds replies for long. They are held after the proxy
-     * has sent them, so it would mistake a waiting client for one that has nothing to resend.
+     * Suspends the proxy's timeouts whenever synchronous replication holds replies for a long time. The kernel holds
+     * them after the proxy has sent them. The proxy would therefore assume that a client has nothing more to resend,
+     * although the client is only waiting for a reply.
      *
      * @param heldSince supplies when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; must not block
      */

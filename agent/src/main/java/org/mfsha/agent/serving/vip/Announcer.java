@@ -37,7 +37,10 @@ final class Announcer {
 
     private static final long RELEASE_POLL_MILLIS = 10;
 
-    /** After this time mfsmount has closed a silent connection itself. */
+    /**
+     * The longest wait for the guard to remove the virtual IP before the connections are reset. After this time,
+     * mfsmount has closed a silent connection itself.
+     */
     private static final Duration RELEASE_TIMEOUT = MooseConstants.SILENCE_TIMEOUT;
 
     private final List<VirtualIpConfig> configs;

@@ -368,7 +368,7 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public boolean isOverloaded() throws IOException {
         return TcpConnections.isBacklogFull(clientEndpoint())
-                || TcpConnections.isBacklogFull(masterEndpoint()) // The private port, during a recovery.
+                || TcpConnections.isBacklogFull(masterEndpoint()) // This is the private port during a recovery.
                 || TcpConnections.isBacklogFull(endpoint(ports.chunkservers()));
     }
 
@@ -460,7 +460,7 @@ final class HostVirtualIp implements VirtualIp {
         if (selection.blocked()) {
             RuleSelection unblocked = selection.withBlocked(false);
             firewall.apply(unblocked.rules());
-            selection = unblocked; // Only after a success, so that a retry applies the change again.
+            selection = unblocked; // Recorded only after a success, so that a retry applies the change again.
         }
     }
 

@@ -15,7 +15,10 @@ record RuleSelection(Stage stage, boolean blocked, boolean refusesOtherAddresses
 
     enum Stage {
         STARTED,
-        /** An external failover manager may still assign the address to the setup that mfsha replaces. */
+        /**
+         * Access to the metalogger port is not restricted yet. An external failover manager may still assign the
+         * virtual IP to the mfsmaster that mfsha is going to replace.
+         */
         PASSIVE,
         READY_TO_SERVE
     }
@@ -25,8 +28,11 @@ record RuleSelection(Stage stage, boolean blocked, boolean refusesOtherAddresses
     }
 
     /**
-     * @param listensEverywhere whether there are several virtual IPs and a takeover has begun. Before that, the leader
-     *     tests a standby's client port at the standby's own address
+     * Returns the selection for a node that may serve.
+     *
+     * @param listensEverywhere whether mfsmaster listens on all addresses, so that the firewall must refuse clients at
+     *     the other ones. This is true if there are several virtual IPs and a takeover has begun. It must be false on a
+     *     standby, because the leader tests the client port at the standby's own address
      */
     static RuleSelection readyToServe(boolean listensEverywhere) {
         return new RuleSelection(Stage.READY_TO_SERVE, false, listensEverywhere);

@@ -247,14 +247,18 @@ public final class VirtualIpMonitor {
     }
 
     /**
-     * Returns whether a node that claims the virtual IP has left the cluster, and serves with a plain mfsmaster. The
-     * claim alone does not show that: a node whose agent and guard were both killed keeps the address too.
+     * Returns whether a node that claims the virtual IP has left the cluster, and serves with a plain mfsmaster. This
+     * tests the client port, because the address alone proves nothing: a node also keeps it if its agent and guard were
+     * both killed.
      */
     private boolean servesWithoutAgent(String node) {
         return isSilentWithoutLeader(node) && virtualIp.acceptsClients();
     }
 
-    /** A leader that only this node cannot hear is still followed by the others. */
+    /**
+     * Returns whether the node's agent is unreachable, and no reachable node leads or follows a leader. The other nodes
+     * are considered because only this node may have lost contact with a working leader.
+     */
     private boolean isSilentWithoutLeader(String node) {
         return !holdsLease()
                 && !members.cluster().isExternal()
