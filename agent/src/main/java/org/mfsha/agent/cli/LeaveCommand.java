@@ -97,7 +97,8 @@ final class LeaveCommand implements Callable<Integer> {
             } else {
                 confirm(leave, consequence(leave, checkedStatus(leave)));
                 try (Closeable _ = leave.excludeOtherRuns()) {
-                    Optional<Status> status = checkedStatus(leave); // The operator may have taken minutes to confirm.
+                    // Checked again, because the operator may have taken minutes to confirm.
+                    Optional<Status> status = checkedStatus(leave);
                     leave.commit(master && status.isPresent() ? Optional.of(dissolve(leave, status.get())) : status);
                 }
             }
@@ -117,7 +118,10 @@ final class LeaveCommand implements Callable<Integer> {
         return status;
     }
 
-    /** Returns what the other nodes lack without this one. With {@code --master}, they are not meant to continue. */
+    /**
+     * Returns the protections that the other nodes would lack without this one. Returns none with {@code --master},
+     * because the cluster is then not meant to continue.
+     */
     private List<Risk> risks(NodeLeave leave, Optional<Status> status) throws CommandException {
         if (master) {
             return List.of();
@@ -127,7 +131,10 @@ final class LeaveCommand implements Callable<Integer> {
                 : agent.risks(status.get()).risksOfLeaving(status.get().node(), leave::isServedElsewhere);
     }
 
-    /** Also reads the metadata, because a refusal must come while the cluster still serves. */
+    /**
+     * Returns the description of the consequences that the operator must confirm. With {@code --master}, it also checks
+     * the metadata, so that a problem is reported while the cluster is still serving.
+     */
     private String consequence(NodeLeave leave, Optional<Status> status) throws CommandException, IOException {
         if (!master) {
             List<Risk> risks = risks(leave, status);
@@ -173,7 +180,8 @@ final class LeaveCommand implements Callable<Integer> {
     }
 
     private void cancel(NodeLeave leave) throws CommandException, IOException {
-        // Only a running agent proves that no plain mfsmaster has been started here.
+        // This request fails unless the agent is running. Only a running agent proves that no plain mfsmaster has been
+        // started on this host.
         Status status = agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT);
         try (Closeable _ = leave.excludeOtherRuns()) {
             leave.forgetLastLeader();

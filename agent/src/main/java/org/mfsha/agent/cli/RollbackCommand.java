@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 final class RollbackCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Long enough for a standby to download large metadata. */
+    /** The longest wait for a standby to get the restored metadata. It allows for the download of large metadata. */
     private static final Duration COPY_TIMEOUT = Duration.ofHours(1);
 
     @Mixin
@@ -66,7 +66,10 @@ final class RollbackCommand implements Callable<Integer> {
         return ExitStatus.OK;
     }
 
-    /** Until a standby has the restored metadata, the loss of this host and a forced failover undo the rollback. */
+    /**
+     * Waits until a standby has the restored metadata. Before that, the rollback would be undone if this host were lost
+     * and the operator forced a failover.
+     */
     private void awaitSecondCopy() throws CommandException {
         var polling = new Polling(spec.commandLine().getOut(), COPY_TIMEOUT);
         RiskRule rule = agent.risks();

@@ -27,7 +27,10 @@ final class SkipEntryCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LOAD_TIMEOUT = Duration.ofHours(6);
 
-    /** If a skipped entry has created a file, all later creations fail, and skipping them would lose the rest. */
+    /**
+     * The maximum number of entries that {@code --all} skips. If a skipped entry has created a file, the replay of all
+     * later file creations fails too. Without a limit, the command would then discard all of them.
+     */
     private static final int MAX_SKIPPED = 100;
 
     @Mixin

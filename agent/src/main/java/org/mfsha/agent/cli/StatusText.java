@@ -46,7 +46,8 @@ public final class StatusText {
 
     private List<String> lines(Status status) {
         List<String> lines = new ArrayList<>();
-        if (status.leader().isPresent()) { // Otherwise the next line has the same explanation.
+        // Without a leader, the next line already explains that the cluster is dissolved.
+        if (status.leader().isPresent()) {
             status.nodes().stream()
                     .filter(node -> node.isBlockedBy(Reason.DISSOLVED))
                     .flatMap(node -> node.notReadyReason().stream())
@@ -95,7 +96,10 @@ public final class StatusText {
                         + status.noLeaderReason().orElse("the reason is not known yet"));
     }
 
-    /** Before the first election, a missing leader is no outage: an unmanaged mfsmaster may be serving. */
+    /**
+     * Returns the line about the leader for a cluster that has never had one, and otherwise empty. A missing leader is
+     * not shown as an outage then, because an unmanaged mfsmaster may be serving.
+     */
     private Optional<String> firstLeaderLine(Status status) {
         String prefix = "Leader:     " + style.warning("not elected yet");
         Optional<String> unmanaged = status.nodes().stream()

@@ -40,7 +40,10 @@ final class StepDownCommand implements Callable<Integer> {
     /** Long enough for several nodes to load their metadata one after another. */
     private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
 
-    /** This node may learn later than the leader that another node has returned, by up to a few heartbeats. */
+    /**
+     * How often the command checks again before it refuses to cause an outage. This node may learn a few heartbeats
+     * later than the leader that another node has returned.
+     */
     private static final int POLLS_BEFORE_REFUSAL = 2;
 
     @Mixin
@@ -57,7 +60,10 @@ final class StepDownCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    /** The status in which this node may restart, and what the cluster lacks meanwhile. */
+    /**
+     * The status at the time when this node was allowed to restart, and the protections that the cluster lacks during
+     * the restart.
+     */
     private record Clearance(Status status, List<Risk> risks) {
         boolean needsSwitchover() {
             return status.leader().equals(Optional.of(status.node()))
@@ -115,7 +121,8 @@ final class StepDownCommand implements Callable<Integer> {
     private Clearance assess(Config config) throws CommandException {
         RiskRule rule = agent.risks();
         Status status = rule.status();
-        if (status.pause().isPresent()) { // No node grants permits, so several nodes could restart at once.
+        // No node grants restart permits during a pause, so several nodes could restart at once.
+        if (status.pause().isPresent()) {
             throw new CommandException(
                     ExitStatus.FAILED,
                     "failover is paused, so no agent should be restarted; run `mfsha resume` to end the pause");

@@ -42,7 +42,10 @@ import picocli.CommandLine.Command;
 final class WarmUpCommand implements Callable<Integer> {
     private static final int UNUSED_PORT = 9;
 
-    /** Far longer than between agents: this runs at normal priority, with cold caches, and often on a busy host. */
+    /**
+     * The timeout of the warm-up's requests. It is far longer than that between agents, because this command runs at
+     * normal priority, with cold caches, and often on a busy host.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final StreamLimits LIMITS = new StreamLimits(TIMEOUT, TIMEOUT, TIMEOUT, 4, 4);

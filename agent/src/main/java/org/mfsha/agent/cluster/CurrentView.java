@@ -99,7 +99,11 @@ public final class CurrentView {
         return protection;
     }
 
-    /** Updates {@link #protection}. Only {@code SYNCHRONOUS = on} acknowledges changes despite a missing standby. */
+    /**
+     * Records whether acknowledged changes currently have a second copy, for {@link #protection}. Only
+     * {@code SYNCHRONOUS = on} is counted: {@code strict} acknowledges nothing without a standby, and {@code off}
+     * promises no copy.
+     */
     public void countProtection(SynchronousStandbys.Mode mode) {
         Coordinator.View latest = view;
         protection.observe(
@@ -113,7 +117,10 @@ public final class CurrentView {
                 BootClock.nanos());
     }
 
-    /** Unlike {@link #synchronousNodes}, this stays true during an epoch bump. */
+    /**
+     * Returns whether the current leader has a synchronous standby. Unlike {@link #synchronousNodes}, this stays true
+     * while the leader moves to a higher epoch.
+     */
     private static boolean isSynchronous(Coordinator.View state) {
         return state.inSync().synchronous()
                 && state.inSync().epoch()

@@ -21,13 +21,16 @@ import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
 import org.mfsha.moosefs.recovery.Deletion;
 
 /**
- * Keeps the deletions that may still be running on chunkservers in the memory of all nodes. It has no I/O, clock or
- * threads. Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
+ * Records, in the memory of all nodes, the commands to delete chunk copies that chunkservers may still be executing. A
+ * new leader needs them, because its mfsmaster could otherwise count a copy that is about to disappear. This class has
+ * no I/O, clock or threads. Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
  *
- * <p>The leader holds a command until a quorum has recorded it, and the next leader collects the records of a quorum,
- * so it learns of every command that has reached a chunkserver. An inherited deletion stays in all records until a
- * leader has verified it. The leader also inherits its own deletions when their connection closes. A superfluous entry
- * is harmless, so the removal of entries is not confirmed.
+ * <p>The leader holds each command back until a quorum has recorded it. The next leader collects the records of a
+ * quorum, so it learns of every command that has reached a chunkserver.
+ *
+ * <p>A deletion is <i>inherited</i> if the chunkserver's reply can no longer arrive, because an earlier leader sent the
+ * command or because its connection has closed. It then stays in all records until a leader has verified its result. A
+ * superfluous entry is harmless, so nodes do not confirm the removal of entries.
  */
 public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
@@ -36,22 +39,37 @@ public final class DeletionRecord {
     /** Replaces {@link #RETRY} while a leader has nothing to send or to repeat. */
     private static final Duration IDLE_INTERVAL = Duration.ofMillis(250);
 
-    /** A leader without a quorum loses its lease. With this margin, it has done so before it stops holding commands. */
+    /**
+     * A command waits for a quorum for the duration of a lease plus this margin. A leader that needs a quorum and has
+     * none therefore loses its lease before it would release an unrecorded command.
+     */
     static final long HOLD_MARGIN = Duration.ofMillis(200).toNanos();
 
     /** How long a new leader waits for more than a quorum, in case a node has restarted and lost its record. */
     static final long COLLECTION_GRACE = Duration.ofMillis(500).toNanos();
 
-    /** The pause between two repetitions of the leader's record, which restore the records of the other nodes. */
+    /**
+     * The pause before the leader sends its whole record to the other nodes again. This restores the record of a node
+     * that has restarted or missed an update.
+     */
     static final long REFRESH_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    /** Removes the entries whose end was missed. */
+    /**
+     * An entry that is not inherited is removed if it has not been added again or repeated for this long. This cleans
+     * up the entries whose removal a node has missed.
+     */
     static final long LIFETIME = Duration.ofMinutes(10).toNanos();
 
-    /** How long after the end of a leadership the commands of its mfsmaster can still be in the kernel's queues. */
+    /**
+     * For this long after a node has stopped serving, it drops deletion commands. Commands of its former mfsmaster may
+     * still be in the kernel's queues, and the next leader would not learn of them.
+     */
     static final long AFTERMATH = Duration.ofSeconds(2).toNanos();
 
-    /** Allows 2,000 chunkservers with MooseFS's default CHUNKS_HARD_DEL_LIMIT. */
+    /**
+     * The maximum number of recorded deletions. It is enough for 2,000 chunkservers with MooseFS's default
+     * CHUNKS_HARD_DEL_LIMIT.
+     */
     static final int MAX_ENTRIES = 50_000;
 
     private final Environment environment;
@@ -73,7 +91,10 @@ public final class DeletionRecord {
     /** Whether each node keeps a record; no value for a node that has not reported this. */
     private final Map<String, Boolean> keepers = new HashMap<>();
 
-    /** The nodes that are not awaited until they reply again. Their reports do not show that they receive anything. */
+    /**
+     * The nodes that have not confirmed an update in time. Commands do not wait for them until they reply again. A
+     * node's periodic report does not count as a reply, because it does not show that the node receives messages.
+     */
     private final Set<String> silent = new HashSet<>();
 
     private final Map<String, Query> queries = new HashMap<>();
@@ -150,7 +171,8 @@ public final class DeletionRecord {
     }
 
     /**
-     * Inherits all entries, and starts to collect those of the other nodes. Call this before chunkservers can register.
+     * Marks all recorded deletions as inherited, and starts to collect the records of the other nodes. Call this when
+     * the node becomes the leader, before chunkservers can register.
      */
     public synchronized void startServing(long now) {
         stopServing(now);
@@ -197,8 +219,9 @@ public final class DeletionRecord {
     }
 
     /**
-     * Records the commands in a segment from the local mfsmaster, and releases the segment when that is safe. An
-     * unmanaged mfsmaster does not wait, because only this node can adopt it. Call {@link #advance} soon afterwards.
+     * Records the commands in a segment from the local mfsmaster, and releases the segment when that is safe. The
+     * commands of an unmanaged mfsmaster are released at once. The local record is enough for them, because only this
+     * node can adopt that mfsmaster. Call {@link #advance} soon afterwards.
      */
     public synchronized void offer(long connection, List<Deletion> found, Segment segment, long now) {
         for (Deletion deletion : found) {
@@ -213,7 +236,9 @@ public final class DeletionRecord {
             }
         } else if (found.isEmpty() && held.stream().noneMatch(waiting -> waiting.connection() == connection)) {
             segment.release();
-        } else { // Also without a command, because a retransmission can contain the rest of one.
+        // A segment without a command also waits behind the held ones of its connection, because a retransmitted
+        // segment can contain the rest of a held command.
+        } else {
             found.forEach(unsentFinished::remove);
             unsent.addAll(found);
             commands += found.size();
@@ -223,7 +248,7 @@ public final class DeletionRecord {
 
     private void add(Deletion deletion, long now) {
         if (entries.size() >= MAX_ENTRIES && !entries.containsKey(deletion) && !evictable.isEmpty()) {
-            finished(List.of(evictable.getFirst())); // Most likely, its reply was missed.
+            finished(List.of(evictable.getFirst())); // The reply to the oldest command was most likely missed.
         }
         if (entries.size() < MAX_ENTRIES || entries.containsKey(deletion)) {
             entries.put(deletion, now);
@@ -322,8 +347,8 @@ public final class DeletionRecord {
     }
 
     /**
-     * Returns the longest time until the next call of {@link #advance}. It is short on a standby too, because
-     * {@link #startServing} can be called at any time.
+     * Returns the longest time until the next call of {@link #advance}. It is long only on an idle leader. A standby
+     * uses the short interval, because it can become the leader at any time.
      */
     public synchronized Duration advanceInterval() {
         boolean idle = serving
@@ -382,7 +407,8 @@ public final class DeletionRecord {
                 update.waitingSince = now;
             }
             if (now - update.waitingSince >= holdTimeout) {
-                // With external election or during a pause, the leader serves without a quorum.
+                // The leader has kept its lease without these nodes, which is possible with external election or during
+                // a pause. It stops waiting for them.
                 silent.addAll(missing);
             } else if (now - update.sentAt >= RETRY.toNanos()) {
                 update.sentAt = now;
@@ -392,7 +418,10 @@ public final class DeletionRecord {
         }
     }
 
-    /** Without the lease, a successor may already have collected the records. */
+    /**
+     * Releases the segments whose commands enough voters have confirmed. Nothing is released without the lease, because
+     * a successor may already have collected the records and would not learn of these commands.
+     */
     private void releaseConfirmed(long now) {
         if (held.isEmpty() || !environment.hasLease(now)) {
             return;
@@ -414,7 +443,10 @@ public final class DeletionRecord {
         }
     }
 
-    /** Continues for as long as this node serves, because a node that returns may have the only record of a command. */
+    /**
+     * Requests the record of each node that has not sent it yet. This continues for as long as this node serves,
+     * because a node that returns late may have the only record of a command.
+     */
     private void collect(long now) {
         for (String node : recipients()) {
             Query query = queries.get(node);
@@ -427,14 +459,18 @@ public final class DeletionRecord {
         }
     }
 
-    /** Sends one page at a time, so that a large record does not displace election messages. */
+    /**
+     * Sends the whole record to the other nodes periodically. It sends one page at a time, so that a large record does
+     * not displace election messages.
+     */
     private void refresh(long now) {
         if (now - refreshAt >= 0) {
             List<Deletion> page = pageAfter(refreshedUpTo);
             if (!page.isEmpty()) {
                 recipients().forEach(node -> environment.send(node, Deletions.of(Kind.UPDATE, 0, page)));
             }
-            if (refreshedUpTo.isEmpty()) { // Only asks for a sign of life: no query has this serial.
+            // This query only tests whether the node replies again. It is not part of the collection of records.
+            if (refreshedUpTo.isEmpty()) {
                 silent.forEach(node -> environment.send(node, Deletions.of(Kind.QUERY, ++lastQuery, List.of())));
             }
             refreshedUpTo = page.size() < Deletions.MAX_ENTRIES ? Optional.empty() : Optional.of(page.getLast());

@@ -77,9 +77,9 @@ public final class HealthTable {
     }
 
     /**
-     * Returns the degradations of a standby that would make it a worse leader than the current one. A warning of
-     * mfsmaster does not if the leader has one too: a difference between their files or accounts is a degradation of
-     * its own.
+     * Returns the degradations of a standby that would make it a worse leader than the current one. A configuration
+     * warning of mfsmaster is left out if the leader has one too. If the two nodes' files or accounts differ, another
+     * degradation reports that.
      */
     public List<Degradation> disadvantagesOf(String standby, String leader) {
         boolean leaderWarns =

@@ -67,7 +67,10 @@ public final class PauseTracker {
         return mostAuthoritative().map(PauseTracker::status);
     }
 
-    /** Returns the failure that is not handled because of the pause. A failed mfsmaster is an outage. */
+    /**
+     * Returns a problem if a failure has occurred to which the cluster does not react because it is paused. If
+     * mfsmaster itself has failed, the problem is an outage.
+     */
     public Optional<Problem> problem() {
         return mostAuthoritative().flatMap(notice -> {
             PauseStatus pause = status(notice);

@@ -42,8 +42,9 @@ public final class StepDown {
     private static final List<Write> REPLIES = List.of(Write.FAILED, Write.SUCCEEDED, Write.BLOCKED);
 
     /**
-     * Shorter than the requester's timeout of 5 s. Without a limit, the requests of a long stall would use up the
-     * server's connections, and its prompt refusal of the next one would count as a success.
+     * The longest time for which a {@link #DISK_REQUEST} waits for the write. It is shorter than the requester's
+     * timeout of 5 s. Without a limit, the requests during a long stall would use up this agent's connections. The
+     * agent would then refuse the next request at once, which the requester counts as a successful write.
      */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(4);
 
@@ -91,7 +92,8 @@ public final class StepDown {
      *
      * @param target the only suitable successor; empty if any standby is
      * @param lasted the time since the first report
-     * @return why the leader stays, which may be an empty text if it is only waiting; empty if a switchover has started
+     * @return empty if a switchover has started, and otherwise the reason why the leader stays. The reason is an empty
+     *     string while the leader only waits for the condition to persist
      */
     public Optional<String> reportImpaired(Cause cause, Optional<NodeId> target, Duration lasted, String description) {
         try {
@@ -106,7 +108,10 @@ public final class StepDown {
         }
     }
 
-    /** Like {@link #reportImpaired}, for a caller that performs the switchover itself unless it is refused. */
+    /**
+     * Asks the policy like {@link #reportImpaired}, but starts no switchover. Returns why the leader should stay, or
+     * empty if the caller should now switch over itself.
+     */
     public Optional<String> refusal(Cause cause, Optional<NodeId> target, Duration lasted) throws OperationException {
         var possible = core.submit(new Event.SwitchoverDryRun(target));
         synchronized (policy) {
@@ -120,7 +125,8 @@ public final class StepDown {
     /**
      * Reports that mfsmaster does not respond, and has it killed if the policy agrees. Blocks for up to a second.
      *
-     * @return why it is not killed; empty if the core decides now, which kills it unless the cluster is paused
+     * @return why mfsmaster is kept running, or empty if the hang was passed to the core. The core kills mfsmaster
+     *     unless the cluster is paused
      */
     public Optional<String> reportHang(Event.MasterHangs hang, Duration lasted) {
         if (core.view().pause().isEmpty()) {
@@ -144,7 +150,10 @@ public final class StepDown {
         return Optional.empty();
     }
 
-    /** Storage that the nodes share stalls them all, which only a write reveals. */
+    /**
+     * Makes all reachable voters write to their disks, and returns whether a successor could start. If the nodes share
+     * storage, its stall blocks them all, but an idle standby notices that only when it writes.
+     */
     private StepDownPolicy.Successors testSuccessors() {
         var enough = new CompletableFuture<Void>();
         List<CompletableFuture<Write>> tests = members.cluster().voters().stream()
@@ -166,8 +175,8 @@ public final class StepDown {
     }
 
     /**
-     * Returns whether a test must be repeated. Outcomes are collected for as long as the storage counts as stalled,
-     * because disks that are only slow do not all respond within the same second.
+     * Returns whether a node's disk test must be repeated. While the storage counts as stalled, a test that has ended
+     * with a result is kept. Slow disks might otherwise never all respond within the same round.
      */
     private boolean isObsolete(CompletableFuture<Write> test) {
         return test.isDone() && (!wasStalled || test.join() == Write.BLOCKED);
@@ -224,7 +233,9 @@ public final class StepDown {
             return outcome >= 0 && outcome < REPLIES.size() ? REPLIES.get(outcome) : Write.FAILED;
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "{0} did not test its disk: {1}", node, e.getMessage());
-            boolean rejected = BootClock.nanos() - start < DISK_TIMEOUT.toNanos(); // By release 0.1.0.
+            // A quick error means that the node runs release 0.1.0, which rejects the request. Its disk is assumed to
+            // work.
+            boolean rejected = BootClock.nanos() - start < DISK_TIMEOUT.toNanos();
             return rejected ? Write.SUCCEEDED : Write.BLOCKED;
         }
     }

@@ -70,7 +70,12 @@ public record Config(
         return virtualIps.stream().map(VirtualIpConfig::address).toList();
     }
 
-    /** Returns a copy with a different membership, and with the settings that list it; an empty one is unset. */
+    /**
+     * Returns a copy with a different membership.
+     *
+     * @param nodeLists the new values of the keys that list the nodes, such as CANDIDATES. An empty value unsets its
+     *     key
+     */
     public Config withCluster(ClusterConfig newCluster, Map<String, String> nodeLists) {
         return new Config(newCluster, virtualIps, masterPorts, warnings, source.with(nodeLists));
     }

@@ -279,7 +279,9 @@ final class ConfigChecks {
                         "VIRTUAL_IP is also the address of node " + node.name(),
                         "use an unused address in the same subnet"));
         if (!isFirst && !host.hasInterface(virtualIp.interfaceName())) {
-            return; // The status reports it. The node must still vote, and can serve the other networks.
+            // A missing interface for an additional virtual IP is not a configuration error, because the node must
+            // still vote and can serve the other networks. The status reports it.
+            return;
         }
         if (virtualIp.interfaceName().isEmpty()) {
             settings.report(

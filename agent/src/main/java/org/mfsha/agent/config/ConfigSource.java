@@ -16,10 +16,13 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param values the values by the name of their key; a missing key has its default
  */
 public record ConfigSource(Path file, Map<String, String> values) {
-    /** Stands for the file of values that were not read from one. */
+    /** The {@link #file} of a configuration that was not read from a file. */
     static final Path NO_FILE = Path.of("/nonexistent/mfsha.cfg");
 
-    /** The launcher passes the path of the guard that is installed with it. */
+    /**
+     * The default path of the guard. The script that starts mfsha sets the property to the guard that is installed with
+     * it.
+     */
     private static final String DEFAULT_GUARD = System.getProperty("mfsha.guard", "/usr/lib/mfsha/mfsha-guard");
 
     public ConfigSource {
@@ -31,7 +34,10 @@ public record ConfigSource(Path file, Map<String, String> values) {
         return values.getOrDefault(key.name, key.defaultText);
     }
 
-    /** Returns the default in place of an invalid value, so that validation can continue and report all problems. */
+    /**
+     * Returns the value of a key. If the value is invalid, returns the default, so that validation can continue and
+     * report all problems.
+     */
     <T> T value(Key<T> key) {
         return find(key).or(() -> key.parse(key.defaultText, (_, _) -> {})).orElseThrow();
     }

@@ -33,8 +33,9 @@ import org.mfsha.core.replica.SynchronousStandbys;
 
 /**
  * Declares the keys of {@code mfsha.cfg}, each with its type, default, scope and the time at which a change takes
- * effect. {@code mfsha.cfg.dist} describes them, and the suffix of a name gives the unit. Read a public key with
- * {@link Config#value}; {@link Config} combines the others before use. Immutable.
+ * effect. {@code mfsha.cfg.dist} describes them, and the suffix of a name gives the unit. Read a public constant of
+ * this class with {@link Config#value}. The other keys are available only through methods of {@link Config}, which
+ * combine them with related keys. Immutable.
  *
  * @param <T> the type of the value
  */
@@ -129,7 +130,7 @@ public final class Key<T> {
         RESTART(" (after a restart of the agent)"),
         RESTART_ALL(" (after a restart of ALL agents together; an agent that restarts alone leaves the quorum)");
 
-        /** Follows the description of a change. */
+        /** The text that is appended to the description of a changed value, to state when the change takes effect. */
         final String note;
 
         Effect(String note) {

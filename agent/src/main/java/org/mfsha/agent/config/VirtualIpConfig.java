@@ -18,7 +18,10 @@ public record VirtualIpConfig(Inet4Address address, int prefixLength, String int
      */
     public static final String LOOPBACK = "lo";
 
-    /** Stands for the interface of a further virtual IP if none was found. No interface can have this name. */
+    /**
+     * The interface name of an additional virtual IP for which no interface was found. No real interface can have this
+     * name.
+     */
     public static final String UNKNOWN_INTERFACE = "no interface";
 
     /**

@@ -384,7 +384,7 @@ public final class Agent implements AutoCloseable {
     }
 
     private void handOver() {
-        // Before the switchover, because the successor's first list of connections is incomplete.
+        // This is checked before the switchover, because the successor's first list of connections is incomplete.
         boolean hasChunkserver =
                 LocalChunkserver.exists(connections, config.master().ports().chunkservers());
         operations.resignBeforeShutdown();

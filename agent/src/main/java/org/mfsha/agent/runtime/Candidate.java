@@ -423,7 +423,8 @@ final class Candidate implements LocalNode {
             return false;
         }
         onStart.run();
-        hooks.abandon(); // This host keeps the virtual IP, and a hook could be waiting for the file system.
+        // No stop hooks run: this host keeps the virtual IP, and a hook could hang while it accesses MooseFS.
+        hooks.abandon();
         replica.leader().saveAndStop();
         return true;
     }

@@ -74,7 +74,8 @@ final class HeartbeatBuilder {
         long now = BootClock.nanos();
         Role role = Role.of(
                 current, kind.get(), replica.filter(ReplicaController::isLoaded).isPresent());
-        // The status of any release advises to end a maintenance, which is of no use in a dissolved cluster.
+        // A dissolved node does not report its maintenance mode. The status of every release would advise the operator
+        // to end that mode, which does not help in a dissolved cluster.
         Optional<String> maintenanceReason =
                 dissolved.get().isPresent() ? Optional.empty() : maintenance.flatMap(Maintenance::blocker);
         boolean inMaintenance =
@@ -121,7 +122,7 @@ final class HeartbeatBuilder {
         List<Condition> found = new ArrayList<>();
         Reason.DISSOLVED.addTo(found, dissolved.get());
         if (!found.isEmpty()) {
-            return found; // The remedies for any other reason would mislead the operator.
+            return found; // No other reason is listed, because its remedy would mislead the operator.
         }
         Reason.MAINTENANCE.addTo(found, maintenanceReason);
         replica.stream()

@@ -21,18 +21,28 @@ import org.mfsha.moosefs.wire.ChunkserverList;
  * Delays the agent's exit shortly after a takeover if this host has a chunkserver. When the host shuts down, systemd
  * stops the chunkserver only after the agent. Stateless.
  *
- * <p>A chunkserver that stops too early does harm in two ways (4.59.2). In its first 5 to 6 s, and until all
- * chunkservers have registered, mfsmaster refuses writes to chunks that lack a copy (chunks.c). And only a connected
- * chunkserver can request the temporary maintenance mode, without which mfsmaster copies its chunks (csdb.c,
- * csdb_temporary_maintenance_mode).
+ * <p>A chunkserver that stops too soon after a takeover does harm in two ways (4.59.2):
+ *
+ * <ul>
+ *   <li>mfsmaster refuses writes to chunks that lack a copy. It does so in its first 5 to 6 s, and until all
+ *       chunkservers have registered (chunks.c).
+ *   <li>Only a connected chunkserver can request the temporary maintenance mode when it stops. Without that mode,
+ *       mfsmaster replicates all its chunks (csdb.c, csdb_temporary_maintenance_mode).
+ * </ul>
  */
 final class LocalChunkserver {
     private static final Logger LOG = System.getLogger(LocalChunkserver.class.getName());
 
-    /** Also covers the default MASTER_RECONNECTION_DELAY of 5 s. */
+    /**
+     * How long a new mfsmaster refuses writes to chunks that lack a copy. This time also lets the chunkserver
+     * reconnect, with the default MASTER_RECONNECTION_DELAY of 5 s.
+     */
     private static final Duration MASTER_STARTUP = Duration.ofSeconds(6);
 
-    /** A part of the unit's TimeoutStopSec. A registration that takes longer is not awaited. */
+    /**
+     * The longest delay of the exit, even if registration takes longer. It must be well within the unit's
+     * TimeoutStopSec.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -40,8 +50,8 @@ final class LocalChunkserver {
     private LocalChunkserver() {}
 
     /**
-     * Returns whether a chunkserver runs on this host. One with another port is found only if the leader has reported
-     * its connection.
+     * Returns whether a chunkserver runs on this host. One that does not listen on the default port is found only if
+     * the leader has reported its connection.
      *
      * @param masterPort the port at which mfsmaster accepts chunkservers
      */

@@ -120,11 +120,11 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
     }
 
     /**
-     * Stops mfsmaster as a plain one would stop, if this node is the leader and {@code mfsha leave --master} is
-     * stopping its agent. May take minutes.
+     * Lets mfsmaster save its metadata and exit, if this node is the leader and {@code mfsha leave --master} is
+     * stopping its agent. Does nothing otherwise. May take minutes.
      *
      * @param onStart runs before mfsmaster is stopped
-     * @return whether that is the case, so that no other node is to take over
+     * @return whether the node is leaving in this way. The caller must then not hand the leadership to another node
      */
     default boolean stopForPlainMaster(Runnable onStart) {
         return false;

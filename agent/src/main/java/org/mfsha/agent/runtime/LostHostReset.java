@@ -41,7 +41,10 @@ final class LostHostReset {
     private static final int PROBE_TIMEOUT_MILLIS = 100;
     private static final Duration MIN_SILENCE = Duration.ofSeconds(2);
 
-    /** By this time after a host's last reply, mfsmaster no longer directs clients to the chunkserver. */
+    /**
+     * How long after a host's last reply its connections are reset. After this time, mfsmaster no longer directs
+     * clients to the chunkserver on that host.
+     */
     private static final long WATCH_MILLIS = 30_000;
 
     /** The second retransmission follows the original segment after at least 0.6 s. */
@@ -132,7 +135,8 @@ final class LostHostReset {
             } else {
                 boolean recent =
                         seen.filter(last -> last.ageMillis() < WATCH_MILLIS).isPresent();
-                // A host can outlive its agent for any time.
+                // A host can keep running long after its agent has stopped, so the last reply of its kernel counts as
+                // well as the last heartbeat.
                 peer.addresses().ipv4().stream()
                         .filter(host -> recent || hasAnsweredWithin(host, Duration.ofMillis(WATCH_MILLIS)))
                         .forEach(lost::add);

@@ -269,7 +269,10 @@ final class ProblemCollector {
         return new NoLeader(NoLeaderId.ELECTION, "an election is in progress");
     }
 
-    /** Only the agent that started a pause can end it. */
+    /**
+     * Returns the condition under which the pause can be ended, as the end of a sentence. It includes starting the
+     * paused leader's agent if that is unreachable, because only that agent can end the pause.
+     */
     private static String howToResume(PauseStatus pause, List<NodeStatus> nodes) {
         boolean reachable = nodes.stream().anyMatch(node -> node.name().equals(pause.leader()) && node.reachable());
         return (reachable ? "" : "the agent on " + pause.leader() + " is started and ") + "`mfsha resume` is run";

@@ -139,7 +139,10 @@ final class StatusCollector {
                 status, members.cluster().isExternal(), mode(status.leader()) == SynchronousStandbys.Mode.STRICT);
     }
 
-    /** Includes the last heartbeats of unreachable nodes, because the other candidates may have left already. */
+    /**
+     * Returns that the cluster is dissolved, if any node reports this. The last heartbeats of unreachable nodes count
+     * too, because the other candidates may have left already.
+     */
     private Optional<NoLeader> dissolution(PeerStatus local) {
         Stream<PeerStatus> others = members.cluster().peers().stream()
                 .flatMap(peer -> peers.of(new NodeId(peer.name())).stream())
@@ -150,7 +153,10 @@ final class StatusCollector {
                 .findFirst();
     }
 
-    /** A standby blames the network whenever it gets no reply, but cannot know the cause, such as a hung mfsmaster. */
+    /**
+     * Returns whether a problem explains why a standby gets no reply from the leader. The standby reports a network
+     * fault in any case, because it cannot know about other causes, such as a hung mfsmaster.
+     */
     private static boolean explainsSilence(Problem problem) {
         return problem.id() == ProblemId.LEADER_PROBE_BLOCKED
                 || (problem.id().impact() == Impact.OUTAGE && !NETWORK_SYMPTOMS.contains(problem.id()));
@@ -186,7 +192,10 @@ final class StatusCollector {
                 Optional.of(view.protection().unprotected().toMillis())));
     }
 
-    /** Returns the leader's mode, which differs from this node's after a reload on the leader alone. */
+    /**
+     * Returns the leader's {@code SYNCHRONOUS} setting. It differs from this node's if the operator has changed and
+     * reloaded it only on the leader.
+     */
     private SynchronousStandbys.Mode mode(Optional<String> leader) {
         return leader.filter(name -> !isSelf(name))
                 .map(health.settings()::get)
@@ -233,7 +242,10 @@ final class StatusCollector {
         return all;
     }
 
-    /** Returns the failed tests of a paused leader that is unreachable, and therefore has no degradations. */
+    /**
+     * Returns the reports that the virtual IP does not reply, for a paused leader whose agent is unreachable. They
+     * would otherwise not be listed, because the status shows no degradations for an unreachable node.
+     */
     private List<Problem> silenceOf(String leader, List<NodeStatus> nodes) {
         if (nodes.stream().anyMatch(node -> node.name().equals(leader) && node.reachable())) {
             return List.of();
@@ -298,7 +310,8 @@ final class StatusCollector {
         boolean hasReplica = node.kind().hasReplica();
         boolean isLeader = status.role() == Role.LEADER;
         boolean hot = reachable && status.hot();
-        // The end of a reason is usually its remedy.
+        // A heartbeat may have cut off the end of the reason, which is usually the remedy. The text then refers to that
+        // node's own status.
         boolean truncated = !isSelf(node.name()) && PeerCodec.mayBeTruncated(status.notReadyReason());
         String reason = reachable
                 ? status.notReadyReason() + (truncated ? " ... (see `mfsha status` on " + node.name() + ")" : "")

@@ -28,8 +28,9 @@ final class SystemdNotifier {
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * The watchdog timeout as a multiple of the interval between two checks of the core thread. The first keep-alive
-     * for a blocked disk takes up to three intervals, and the core's last one may be a third of the timeout old.
+     * How often the core thread is checked within one watchdog timeout. Ten checks leave enough time: the first
+     * keep-alive for a blocked disk takes up to three intervals, and the core's last keep-alive may already be a third
+     * of the timeout old.
      */
     private static final int CHECKS_PER_TIMEOUT = 10;
 

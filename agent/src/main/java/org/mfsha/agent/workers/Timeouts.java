@@ -2,11 +2,13 @@ package org.mfsha.agent.workers;
 
 import java.time.Duration;
 
-/** Keeps the daemon's short timeouts from expiring in tests that only pass through them. */
+/**
+ * Lengthens the daemon's short timeouts in tests, so that they do not expire in a test that is about something else.
+ */
 public final class Timeouts {
     /**
-     * Set only in the JVM that runs the tests. Unlike the daemon, that JVM has no raised priority, and a busy machine
-     * can stall it for seconds. The agents of a lab use the real values.
+     * The time that is added to a timeout. It is 0 except in the JVM that runs the tests. Unlike the daemon, that JVM
+     * has no raised priority, and a busy machine can stall it for seconds. The agents of a lab use the real timeouts.
      */
     private static final Duration TEST_STALL = Duration.ofSeconds(Long.getLong("mfsha.test.stallSeconds", 0));
 

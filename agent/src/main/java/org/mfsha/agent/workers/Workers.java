@@ -70,8 +70,9 @@ public final class Workers {
     }
 
     /**
-     * Runs an optional task once, reports its failure, and returns whether it succeeded. Other errors, such as a lack
-     * of memory, concern the whole agent.
+     * Runs an optional task once, and returns whether it succeeded. An exception, a stack overflow or a linkage error
+     * is reported as a failure of the task. Other errors, such as a lack of memory, are thrown, because they concern
+     * the whole agent.
      */
     public static boolean runOptional(Runnable task) {
         try {

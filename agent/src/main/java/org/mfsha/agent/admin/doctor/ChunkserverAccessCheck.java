@@ -34,7 +34,7 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
                 new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port()))) {
             return true;
         } catch (IOException _) {
-            return false; // The finding reports it.
+            return false; // The caller reports the chunkserver as unreachable.
         }
     }
 

@@ -80,7 +80,7 @@ public final class ClusterChecks {
             if (!candidate.kind().hasReplica()) {
                 continue;
             }
-            if (!isReachable(candidate)) { // The agent's status reports that as a problem.
+            if (!isReachable(candidate)) { // The agent's status already lists the unreachable node as a problem.
                 checks.add(new NotChecked("the MooseFS settings of " + candidate.name(), "it is not reachable"));
                 continue;
             }

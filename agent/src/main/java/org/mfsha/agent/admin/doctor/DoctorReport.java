@@ -33,15 +33,15 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
     }
 
     /**
-     * Evaluates the given checks and combines their findings. The agent runs some of the doctor's checks too, so its
-     * problems are left out if another check reports their ID, which that check does in more detail.
+     * Evaluates the given checks and combines their findings. The agent runs some of the doctor's checks too. If both
+     * report the same problem ID, only the doctor's finding is kept, because it has more detail.
      */
     public static DoctorReport of(List<Check> checks) {
         Set<ProblemId> foundByDoctor = checks.stream()
                 .filter(check -> !(check instanceof AgentCheck))
                 .flatMap(check -> check.findings().stream())
                 .map(Finding::id)
-                .filter(id -> id != ProblemId.CHECK_FAILED) // The agent's failed checks are different ones.
+                .filter(id -> id != ProblemId.CHECK_FAILED) // Not a duplicate: the agent's check is another one.
                 .collect(Collectors.toSet());
         List<Finding> findings = new ArrayList<>();
         Set<String> passed = new LinkedHashSet<>();

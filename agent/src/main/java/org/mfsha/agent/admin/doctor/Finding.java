@@ -15,8 +15,8 @@ import org.mfsha.moosefs.files.Printable;
  */
 public record Finding(ProblemId id, Severity severity, String summary, String detail, String remedy) {
     /**
-     * Takes the severity from the table. It is a component only so that the JSON output has it. Sanitizes the texts,
-     * which can quote names that other users have chosen.
+     * Replaces the given severity with that of the ID. The severity is a component only so that it appears in the JSON
+     * output. Also sanitizes the texts, which can quote names that other users have chosen.
      */
     public Finding {
         severity = id.severity();

@@ -215,8 +215,8 @@ public final class HostChecks {
     }
 
     /**
-     * Queries the mfsmaster at the virtual IP. It need not respond if none is known to run, or if this node is a
-     * witness, which the candidates' firewalls need not admit.
+     * Returns the checks of the mfsmaster at the virtual IP. A missing reply is not an error if no mfsmaster is known
+     * to run. Nor is it one on a witness, because the candidates' firewalls need not admit witnesses.
      */
     private List<Check> serving(Inet4Address virtualIp) {
         try (MasterProbe master = MasterProbe.connect(

@@ -118,7 +118,10 @@ public record VersionsCheck(
                                 + " on " + leaderName)));
     }
 
-    /** Omits the nodes that are too old to take over, because that is reported as a more serious problem. */
+    /**
+     * Returns a finding for the standbys that run an older version than the leader, but can still take over. Nodes that
+     * are too old to take over are omitted, because a more serious finding lists them.
+     */
     private Optional<Finding> lastStep(MooseVersion newest) {
         return names(running, version -> !version.equals(newest) && canLoad(version, newest))
                 .map(older -> new Finding(

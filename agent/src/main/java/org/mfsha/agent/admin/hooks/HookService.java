@@ -27,7 +27,10 @@ import org.mfsha.linux.BootClock;
 public final class HookService implements AutoCloseable {
     private static final Logger LOG = System.getLogger(HookService.class.getName());
     private static final long POLL_INTERVAL_MILLIS = 500;
-    /** Applies while clients are connected, because listing the connections takes milliseconds. */
+    /**
+     * How long clients are assumed to stay connected after a check has found one. The check is not repeated sooner,
+     * because listing the connections takes milliseconds.
+     */
     private static final Duration CLIENT_CHECK_INTERVAL = Duration.ofSeconds(3);
     /** Shorter than the timeout of the command, which leaves time for the switchover itself. */
     private static final Duration VETO_TIMEOUT = Duration.ofSeconds(40);
@@ -52,7 +55,10 @@ public final class HookService implements AutoCloseable {
      */
     private CompletableFuture<Void> servingEnded = CompletableFuture.completedFuture(null);
 
-    /** In {@code CLOCK_BOOTTIME} nanoseconds. Only the executor's thread uses it. */
+    /**
+     * The time until which clients count as connected without another check, in {@code CLOCK_BOOTTIME} nanoseconds.
+     * Only the executor's thread uses it.
+     */
     private long clientsAssumedUntil;
 
     /** Supplies the node state that hook events depend on, and is notified when the start hooks have run. */

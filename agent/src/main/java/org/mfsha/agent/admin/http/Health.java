@@ -120,7 +120,7 @@ final class Health {
         if (!snapshot.self().kind().equals(CANDIDATE)) {
             return witness(snapshot);
         }
-        // A critical degradation would stall the clients of a standby too, once it has taken over.
+        // A critical degradation also makes a standby not ready, because clients would stall once it had taken over.
         Optional<String> stall = Stream.concat(
                         snapshot.self().degradations().stream()
                                 .filter(found -> found.cause().severity() == Severity.CRITICAL)
@@ -128,7 +128,8 @@ final class Health {
                         snapshot.status().problems().stream()
                                 .filter(problem ->
                                         snapshot.isLeader() && problem.id().impact() == Impact.OUTAGE)
-                                // An orchestrator may start the chunkservers only once the leader is ready.
+                                // Missing chunkservers must not make the leader unready, because an orchestrator may
+                                // start them only after it is ready.
                                 .filter(problem -> problem.id() != ProblemId.NO_CHUNKSERVERS)
                                 .map(Problem::message))
                 .findFirst();

@@ -12,11 +12,13 @@ import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.NodeId;
 
 /**
- * Keeps this node from taking over because another node runs {@code mfsha leave --master}, or undoes that for
- * {@code mfsha leave --cancel}. It runs no hooks, because it must work during an outage. Thread-safe.
+ * Records that the cluster is dissolved, which keeps this node from taking over. The request comes from another node
+ * that runs {@code mfsha leave --master}. For {@code mfsha leave --cancel}, this class removes the record again. It
+ * runs no hooks, because it must work during an outage. Thread-safe.
  *
- * <p>Only two nodes may undo it: the one that has dissolved the cluster, and a leader. The request then comes from that
- * node's agent, which cannot run once its host has been given to a plain mfsmaster.
+ * <p>Only the node that has dissolved the cluster, or a leader, may cancel the dissolution. The request must come from
+ * that node's agent. This proves that no plain mfsmaster serves there, because the agent can no longer start once one
+ * does.
  */
 public final class DissolveOperation implements Operation<Api.SetMaintenance, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -47,7 +49,7 @@ public final class DissolveOperation implements Operation<Api.SetMaintenance, St
         if (!core.await(view -> !view.localStatus().hot(), TIMEOUT)) {
             throw new OperationException("this node could still take over: try again");
         }
-        if (core.view().leading().isPresent()) { // It has won an election meanwhile.
+        if (core.view().leading().isPresent()) { // This node has won an election meanwhile.
             dissolution.forgetDissolvedBy();
             throw isLeader();
         }

@@ -95,7 +95,10 @@ public final class FailoverOperation implements Operation<Api.Failover, String> 
         return view.leader().orElse(self) + " is the leader in epoch " + view.leaderEpoch();
     }
 
-    /** The operator has already accepted the loss of everything after the point of divergence. */
+    /**
+     * Forces the failover after the standby has been rebuilt without its diverged entries. It does not ask the operator
+     * again, who has already accepted the loss of everything after the point of divergence.
+     */
     private void acceptRemainingLoss() throws OperationException {
         if (!core.await(view -> view.leader().isPresent() || lossOf(view).isPresent(), RELOAD_TIMEOUT)) {
             throw new OperationException(self + " is still loading its metadata: watch `mfsha status`, and run"

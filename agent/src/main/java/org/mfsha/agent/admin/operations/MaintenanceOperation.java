@@ -16,7 +16,8 @@ import org.mfsha.core.NodeId;
 
 /**
  * Implements {@code mfsha maintenance}. It is executed on the affected node, which stores the state. A leader performs
- * a switchover first. The same request carries a {@link DissolveOperation}, so that older agents understand it.
+ * a switchover first. {@code mfsha leave} sends the same request with a special reason, which is passed to
+ * {@link DissolveOperation}. An agent of 0.2.0 then at least enters maintenance mode.
  */
 public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -91,7 +92,8 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
                 if (core.view().leading().isPresent() || core.view().leader().isEmpty()) {
                     throw e;
                 }
-                local.enable(note); // Another node leads, so this one must not take the role back.
+                // Another node is the leader despite the error, so this one must not take the role back.
+                local.enable(note);
                 core.notifySelfChanged();
                 throw new OperationException(self() + " is in maintenance mode, but " + e.getMessage());
             }

@@ -234,7 +234,8 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             throw new OperationException(node.name() + " is the leader: run `mfsha switchover` first, then try again");
         }
         List<Node> after = nodes().stream().filter(other -> !other.equals(node)).toList();
-        // A removal is permanent, so it must not take away any protection.
+        // A removal is permanent, so it is refused if the cluster would lose its quorum, its failover or its second
+        // copy.
         List<Risk> lost = rule.get().risksOf(new Disruption.Removal(node.name())).stream()
                 .filter(Risk::caused)
                 .toList();

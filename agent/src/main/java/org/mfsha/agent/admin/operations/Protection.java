@@ -14,15 +14,27 @@ import org.mfsha.agent.cluster.status.SynchronousStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.core.election.Coordinator;
 
-/** Applies the {@link RiskRule} before and after a switchover away from this node. Thread-safe. */
+/**
+ * Determines which protections a switchover away from this node takes away, and waits afterwards until the new leader
+ * has a synchronous standby. The protections are those of {@link RiskRule}, such as a possible failover. Thread-safe.
+ */
 public final class Protection {
-    /** Covers a former leader that has to copy its changelog. Short enough for the timeout of the command. */
+    /**
+     * The longest wait for a synchronous standby after a switchover. It is long enough for a former leader that has to
+     * copy its changelog first, and shorter than the timeout of the command.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /** The status also depends on heartbeats, which do not change the core's view. */
+    /**
+     * The longest interval between two checks for a second copy. Waiting for a change of the core's view is not enough,
+     * because the result also depends on heartbeats.
+     */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** The benchmarked bound, which applies until this node has measured a switchover. */
+    /**
+     * The expected time without a synchronous standby after a switchover, from the benchmarks. It is used until this
+     * node has measured a switchover of its own.
+     */
     private static final Duration USUAL_GAP = Duration.ofSeconds(2);
 
     private final CurrentView view;
@@ -40,7 +52,10 @@ public final class Protection {
         return !view.synchronousNodes().isEmpty();
     }
 
-    /** Returns the protections that a switchover would take away for longer than a standby needs to load. */
+    /**
+     * Returns the protections that the cluster would still lack after a switchover, once this node has loaded its
+     * standby.
+     */
     List<Risk> lostBySwitchover(String successor) {
         return rule.get().risksOf(new Disruption.Switchover(successor)).stream()
                 .filter(Risk::caused)

@@ -64,7 +64,10 @@ public final class RestartPermitOperation implements RoutedOperation<Api.Restart
                         .orElse(PermitDecision.GRANTED);
     }
 
-    /** The command applies the rule too, but only the leader knows whose votes reach it. */
+    /**
+     * Returns the loss of the quorum, if restarting the node would cause it and the operator has not accepted that. The
+     * command checks this too, but only the leader knows which nodes' votes reach it.
+     */
     private List<Risk> lostQuorum(String node, Api.Restart request) {
         if (request.allowOutage().orElse(false)) {
             return List.of();

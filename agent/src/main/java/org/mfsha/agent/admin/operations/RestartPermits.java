@@ -26,8 +26,8 @@ public final class RestartPermits {
     /** A waiting node repeats its request within this time. */
     static final long MAX_RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
     /**
-     * A permit expires if the node's agent has not stopped within this time. It covers a switchover, and the 30 s for
-     * which a stopping agent may wait for the sake of its host's chunkserver.
+     * A permit expires if the node's agent has not stopped within this time. The time covers a switchover, and the 30 s
+     * for which a stopping agent may wait so that its host's chunkserver keeps running.
      */
     static final long UNUSED_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     /** A node that is not ready again within this time is considered failed, and its permit expires. */

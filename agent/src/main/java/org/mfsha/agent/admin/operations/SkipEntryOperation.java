@@ -23,7 +23,10 @@ public record SkipEntryOperation(RejectedEntries rejected) implements Operation<
         }
     }
 
-    /** Skips the entry that blocks the standby. Waits for up to five seconds for one while the standby loads. */
+    /**
+     * Skips the entry that blocks the standby. If the standby is still loading, waits up to five seconds for it to
+     * reject an entry.
+     */
     public Api.SkipState skipNext(Api.Empty request, Caller caller) throws OperationException {
         Optional<RejectedEntry> entry;
         try {

@@ -161,8 +161,8 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
 
     /**
      * Starts a switchover to a candidate with a higher priority in the background, unless the previous one is still
-     * running. The outcome is logged. A degraded target is refused, and so is one from
-     * which no node could take over: only the operator decides to open such a gap.
+     * running. The outcome is logged. The switchover is refused if the target is degraded, or if no node could take
+     * over from the target afterwards. Only the operator may accept that.
      *
      * @param precondition checked first, in the background
      * @param permit checked last, when nothing else can refuse the switchover

@@ -10,7 +10,10 @@ import org.mfsha.agent.cluster.status.ProblemId;
  * times are in nanoseconds on one monotonic clock. Thread-safe.
  */
 final class CheckFailure {
-    /** A shorter failure is normal around a takeover, and while a package is being installed. */
+    /**
+     * How long a check may keep failing before that is reported. Shorter failures are normal around a takeover, and
+     * while a package is being installed.
+     */
     private static final long TOLERATED_NANOS = Duration.ofSeconds(15).toNanos();
 
     private final String subject;

@@ -32,9 +32,10 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Tests the clients' paths with real traffic. Every candidate rehearses the recovery proxy's path, and the leader tests
- * the standbys' ports. A leader that no standby ({@link LeaderProbe}) or client reaches switches over to one that it
- * can reach itself. {@link #check} needs a dedicated thread; the other methods may be called by any thread.
+ * Tests with real traffic whether clients could reach each candidate. Every candidate tests the network path of its own
+ * recovery proxy, and the leader tests the standbys' client ports. If neither a standby ({@link LeaderProbe}) nor a
+ * client can reach the leader, the leader switches over to a standby that has passed its test. {@link #check} needs a
+ * dedicated thread; the other methods may be called by any thread.
  */
 public final class ClientPathMonitor {
     private static final Logger LOG = System.getLogger(ClientPathMonitor.class.getName());
@@ -121,7 +122,8 @@ public final class ClientPathMonitor {
         }
         for (Node standby : standbys) {
             var subject = new Subject(standby.name(), ProblemId.CLIENT_PATH);
-            // mfsmaster is tested even while the reports are inconclusive, so that the doubt outlasts a stall.
+            // The local test comes before isUnreachableFrom, so that it also runs while the reports are inconclusive.
+            // If mfsmaster is stalled, the test thereby keeps them inconclusive until after the stall.
             boolean unreachable = findings.isReportedUnreachable(reportsOf(standbys))
                     && isConfirmedLocally()
                     && isUnreachableFrom(standbys);
@@ -197,7 +199,10 @@ public final class ClientPathMonitor {
         return false;
     }
 
-    /** Returns whether a switchover has started. Otherwise the status shows why, such as a standby that is not hot. */
+    /**
+     * Requests a switchover to the target because this leader is unreachable, and returns whether it has started. If
+     * not, the status already shows the cause, such as a standby that is not hot.
+     */
     private boolean reportUnreachable(String target) {
         boolean started = !isDegraded(target, ProblemId.VIRTUAL_IP_UNREACHABLE)
                 && cluster.stepDown()

@@ -76,7 +76,10 @@ record ConfigRollout(ClusterConfig nodes, List<Node> recipients, SharedConfig pr
         return nodes.isExternal() ? 1 : nodes.quorumSize();
     }
 
-    /** Returns the peers to which the files are sent. A witness fetches its settings. */
+    /**
+     * Returns the peers to which the files are sent. Witnesses are left out, because they fetch their settings
+     * themselves.
+     */
     List<Node> pushTargets() {
         return recipients.stream()
                 .filter(node -> node.kind().hasReplica() && !node.equals(nodes.self()))
@@ -137,7 +140,11 @@ record ConfigRollout(ClusterConfig nodes, List<Node> recipients, SharedConfig pr
                 + "; fix that, and run `mfsha apply` again" + warning();
     }
 
-    /** Also follows a failure: the configuration still spreads, and a second attempt no longer sees the change. */
+    /**
+     * Returns the warning that the standbys must be rebuilt, if the change requires that. It is appended to error
+     * messages too. The configuration may still reach the other nodes after an error, and a second {@code mfsha apply}
+     * would then find no change to warn about.
+     */
     private String warning() {
         return config.replaysDifferentlyFrom(previous) ? REBUILD_WARNING : "";
     }

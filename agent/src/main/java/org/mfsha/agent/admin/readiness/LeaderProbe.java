@@ -50,7 +50,10 @@ final class LeaderProbe {
     private static final Logger LOG = System.getLogger(LeaderProbe.class.getName());
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** Finds the endpoints in the message of a {@link #report}; the health report has no field for them. */
+    /**
+     * Extracts the endpoints from the message of a {@link #report}. The message is parsed because the health report has
+     * no field for them.
+     */
     private static final Pattern REPORTED_ENDPOINTS = Pattern.compile(" gets no reply from ([^,]+),");
 
     private final Cluster cluster;
@@ -68,8 +71,8 @@ final class LeaderProbe {
     /** Holds the endpoints at which a leader has replied. */
     record Reached(String leader, List<InetSocketAddress> endpoints) {
         /**
-         * Returns whether there are reports of an unreachable leader, and all concern these endpoints. A witness may
-         * not know every virtual IP.
+         * Returns whether other nodes report the leader as unreachable, but only at endpoints that this node has
+         * reached. The endpoints are compared because a witness may not know every virtual IP.
          */
         boolean refutes(List<Degradation> ofLeader) {
             List<String> reports = ofLeader.stream()
@@ -165,7 +168,8 @@ final class LeaderProbe {
             if (success) {
                 everReached.add(endpoint);
             }
-            // The candidates' firewalls need not admit a witness, even from their own network.
+            // Decides whether a missing reply is a fault. On a witness, it is one only if the endpoint has replied
+            // before, because the candidates' firewalls need not admit witnesses.
             boolean expected = success || (isWitness ? everReached.contains(endpoint) : isOnLink(endpoint));
             allReplied &= success;
             awaitsReply |= !success && (expected || everReached.contains(endpoint));
@@ -228,7 +232,7 @@ final class LeaderProbe {
             }
             return true;
         } catch (BindException e) {
-            throw e; // This is no result about the leader.
+            throw e; // This is a local failure, which shows nothing about the leader.
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
             return false;

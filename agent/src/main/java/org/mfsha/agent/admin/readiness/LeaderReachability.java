@@ -15,7 +15,10 @@ final class LeaderReachability {
     /** Longer than a switchover blocks the clients. */
     static final long TIMEOUT = Duration.ofSeconds(3).toNanos();
 
-    /** Until an address has been reachable for the first time. Covers lost ARP announcements and a busy new leader. */
+    /**
+     * How long queries may fail before an address that has never replied counts as unreachable. Covers lost ARP
+     * announcements and a busy new leader.
+     */
     static final long FIRST_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
     /** Replaces {@link #FIRST_TIMEOUT} if a cloud's API or a routing protocol has to move the address. */

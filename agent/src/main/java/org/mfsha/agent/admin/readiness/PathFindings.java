@@ -18,7 +18,10 @@ final class PathFindings {
     /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */
     private static final int FAILURE_THRESHOLD = 2;
 
-    /** How long a replaced leader stays degraded the first time, because it cannot test its own virtual IP. */
+    /**
+     * How long a leader stays degraded after it was first replaced for being unreachable. A timeout is needed, because
+     * a standby does not have the virtual IP and so cannot test whether the fault has been repaired.
+     */
     private static final Duration BACKOFF = Duration.ofMinutes(10);
 
     private static final int MAX_BACKOFF_DOUBLINGS = 7;
@@ -37,7 +40,10 @@ final class PathFindings {
     private final Subject replaced;
     private int replacements;
 
-    /** The time until which load, a stall or a repair makes the reports of the standbys inconclusive. */
+    /**
+     * The time until which the standbys' reports that this leader is unreachable are ignored. They may be due to load
+     * or a stall of mfsmaster, or may precede a repair of the firewall.
+     */
     private long doubtfulUntilNanos;
 
     PathFindings(String self) {
@@ -65,7 +71,10 @@ final class PathFindings {
         dueNanos.put(subject, now + interval.toNanos());
     }
 
-    /** Records the result of a test. The first failure only makes it due again at once. */
+    /**
+     * Records the result of a test. A single failure causes no finding; the test stays due, so that it is repeated at
+     * once.
+     */
     void record(Subject subject, Optional<String> failure, Duration interval, long now) {
         if (failure.isEmpty()) {
             failures.remove(subject);
@@ -73,7 +82,8 @@ final class PathFindings {
             return;
         }
         if (failure.isEmpty() && subject.cause() == ProblemId.CLIENT_PATH && findings.containsKey(subject)) {
-            // The same repair may have reached the leader, and the standbys' reports about it may be older.
+            // The operator has repaired a path, and may have repaired the leader's too. The standbys' reports about the
+            // leader may be older than that.
             doubtfulUntilNanos = Math.max(doubtfulUntilNanos, now + LeaderReachability.TIMEOUT);
         }
         set(subject, failure);
@@ -118,8 +128,10 @@ final class PathFindings {
     }
 
     /**
-     * @param superseded whether this node serves again, or the leader's own test shows the fault and will show its
-     * repair
+     * Ends the degradation from {@link #onReplaced} if its time has passed or it is superseded.
+     *
+     * @param superseded whether this node serves again, or the leader's test of this node has found the fault. That
+     *     test will then also detect the repair
      */
     void expireReplacement(boolean superseded, long now) {
         if (isReplaced() && (superseded || isDue(replaced, Duration.ZERO, now))) {

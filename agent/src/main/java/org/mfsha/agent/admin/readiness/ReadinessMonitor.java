@@ -80,7 +80,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         return settings;
     }
 
-    /** Returns the problems with the settings, and those that the checks have found beside degradations. */
+    /** Returns the problems with the settings, and those results of the checks that are not degradations. */
     public Stream<Problem> problems() {
         return Stream.of(settings.problems().stream(), leaderProbe.problem().stream(), pathFailure.problem().stream())
                 .flatMap(problems -> problems);

@@ -142,8 +142,8 @@ public final class ArchiveService implements AutoCloseable {
             Optional<ActiveFiles> active = source.activeFiles()
                     .filter(each -> !each.lineage().records().isEmpty());
             if (active.isPresent()) {
-                // The entries before the checkpoint may be deleted only when it is durable. The second link is outside
-                // the reach of mfsmaster's user.
+                // The checkpoint is fsynced first, because older entries may be deleted only when it is durable. It is
+                // then linked into a directory where mfsmaster's user cannot replace it.
                 Files.createLink(pinned, SyncedCheckpoint.update(active.get().replicaDir()));
                 problems = maintain(active.get(), MetadataFile.open(pinned), config);
                 Files.delete(pinned);

@@ -84,7 +84,8 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
         Lineage lineage = ReplicaDirStore.readLineage(replicaDir);
         ReplicaContents contents = ReplicaContents.scan(replicaDir, leaderLogs, true);
         if (lineage.records().isEmpty() || contents.source().checkpoint().version() > end) {
-            return ReplicaDirScanner.scan(replicaDir, leaderLogs, end); // Fails, or uses an older checkpoint.
+            // The intact part cannot be used here. The ordinary scan uses an older checkpoint, or fails.
+            return ReplicaDirScanner.scan(replicaDir, leaderLogs, end);
         }
         contents.damage().ifPresent(problems::add);
         return ReplicaDirScanner.toTimeline(

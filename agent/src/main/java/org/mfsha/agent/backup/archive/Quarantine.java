@@ -215,7 +215,10 @@ final class Quarantine {
         return Files.size(file) > Files.getFileStore(file).getTotalSpace();
     }
 
-    /** Omits the excess if mfsmaster's user has created more files than a replica can have. */
+    /**
+     * Returns the regular files below a directory, but at most {@link Directories#MAX_ENTRIES}. A replica never has
+     * that many, but mfsmaster's user can create any number.
+     */
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> tree = Files.walk(directory)) {
             return tree.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))

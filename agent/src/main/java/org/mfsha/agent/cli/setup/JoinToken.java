@@ -47,7 +47,8 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
         Path keyFile = config.local().keyFile();
         Map<String, String> shared = new LinkedHashMap<>(reader.readExplicitSettings(configuration));
         boolean isRouted = config.virtualIp().filter(VirtualIpConfig::isRouted).isPresent();
-        // A routed virtual IP is on the loopback interface, which every host has.
+        // Host-specific keys are left out. The exception is the INTERFACE of a routed virtual IP: that is the loopback
+        // interface, which every host has.
         shared.keySet().removeIf(name -> Key.isHostSpecific(name) && !(isRouted && name.equals("INTERFACE")));
         Map<SettingsFile, String> files = new EnumMap<>(SettingsFile.class);
         if (config.cluster().self().kind().hasReplica()) {

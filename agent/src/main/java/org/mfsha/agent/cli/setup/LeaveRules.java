@@ -24,13 +24,15 @@ import org.mfsha.core.NodeKind;
  * @param skipped the versions of the changelog entries to skip
  */
 public record LeaveRules(boolean master, boolean force, Optional<Path> metadata, Set<Long> skipped) {
-    /** The treatment of MASTER_DATA_PATH. */
+    /** What {@code mfsha leave} does with MASTER_DATA_PATH. */
     enum Installation {
-        /** It receives the metadata for the plain mfsmaster. */
+        /** The directory receives the metadata for the plain mfsmaster. */
         EXPORT,
-        /** Its metadata is moved away, because systemd could start an mfsmaster with it. */
+        /** The outdated metadata in the directory is moved away, because systemd could start an mfsmaster with it. */
         ARCHIVE,
-        /** It belongs to the operator's mfsmaster. */
+        /**
+         * The directory is left unchanged, because it belongs to the operator's mfsmaster or has no outdated metadata.
+         */
         KEEP
     }
 
@@ -38,7 +40,8 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
     public record Source(Timeline timeline, long version) {
         /**
          * Returns {@code epoch:version}, by which the operator compares the candidates. The epoch is the one in which
-         * that version was written: a node with a damaged changelog also knows later ones.
+         * that version was written, and not the node's latest epoch. The latter would make a node with a damaged
+         * changelog look newer than its data is.
          */
         public String position() {
             return timeline.branch().epochOf(version) + ":" + version;
@@ -57,7 +60,10 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
     }
 
     /**
-     * Fails if {@code --master} was added after an earlier run without it was interrupted beyond its commit point.
+     * Checks the options when an earlier {@code mfsha leave} was interrupted after its point of no return. If that run
+     * had no {@code --master}, the option cannot be added now.
+     *
+     * @param committedAsMaster whether the interrupted run had {@code --master}
      */
     void checkResumption(boolean committedAsMaster) throws IOException {
         if (master && !committedAsMaster) {
@@ -70,8 +76,10 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
      * Fails unless this node may leave now.
      *
      * @param status empty if the agent is not running
-     * @param lastLeader whether an earlier run has kept the other nodes from taking over, in the latest known epoch
-     * @param virtualIpServed called only if the result matters, because it can take a second
+     * @param lastLeader whether an earlier run of {@code mfsha leave --master} on this node has kept the other nodes
+     *     from taking over, and no later epoch is known
+     * @param virtualIpServed tests whether an mfsmaster on another host serves at the virtual IP. It is called only if
+     *     the result matters, because it can take a second
      */
     public void checkNode(NodeKind kind, Optional<Status> status, boolean lastLeader, BooleanSupplier virtualIpServed)
             throws IOException {
@@ -131,16 +139,21 @@ public record LeaveRules(boolean master, boolean force, Optional<Path> metadata,
                 .toList();
     }
 
-    /** Returns whether the file system is available, so that a step may depend on it. */
+    /**
+     * Returns whether the cluster is serving clients. Only then may a step access the file system without the risk of
+     * hanging.
+     */
     static boolean isServing(Status status) {
         return status.leader().isPresent()
                 && status.problems().stream().noneMatch(problem -> problem.id().impact() == Impact.OUTAGE);
     }
 
     /**
-     * Returns the file that mfsmaster has saved at its exit, if no later entry is known. It needs no restore.
+     * Returns the {@code metadata.mfs} that mfsmaster has saved at its exit, if no later entry is known. A plain
+     * mfsmaster can load that file without a restore.
      *
-     * @param catalogue must be listed before the host restarts, because mfsmaster does not fsync the file
+     * @param catalogue the node's files. The host must not have restarted since the save, because mfsmaster does not
+     *     fsync the file
      */
     Optional<Path> savedAtExit(Catalogue catalogue) throws IOException {
         if (force || !skipped.isEmpty() || !catalogue.problems().isEmpty()) {

@@ -114,7 +114,10 @@ public record NewNode(Config config, String fingerprint) {
         }
     }
 
-    /** An existing node only gets a warning from the doctor, because a refusal would keep it from serving. */
+    /**
+     * Fails if another user can modify the DATA_PATH of a new node. For an existing node, the doctor only warns about
+     * this, because a refusal would keep the node from serving.
+     */
     private static void requireProtected(Path dataPath) throws IOException, SetupException {
         Optional<String> weakness = ProtectedPaths.weakness(dataPath);
         if (weakness.isPresent()) {

@@ -46,12 +46,12 @@ import org.mfsha.moosefs.files.MetadataFile;
  * Executes the steps of {@code mfsha leave} on this host, as {@link LeaveRules} decides. Every step can be repeated.
  * Not thread-safe.
  *
- * <p>Renaming the configuration file is the commit point. Before it, the node's data is unchanged, and its agent can be
- * started again, as it is by a reboot. After it, no agent can start, and another run finds the renamed file and only
- * calls {@link #finish}.
+ * <p>Renaming the configuration file is the commit point, which is the point of no return. Before it, the node's data
+ * is unchanged, and the operator or a reboot can start the agent again. After it, no agent can start. If the command is
+ * run again then, it finds the renamed file and only calls {@link #finish}.
  *
- * <p>Clients wait from the stop of the agent until the plain mfsmaster listens. No step in between may use the file
- * system or reload systemd, which uses it too; see {@link PlainMaster}.
+ * <p>Clients wait from the stop of the agent until the plain mfsmaster listens. No step in between may access MooseFS,
+ * because it would hang. That includes a reload of systemd; see {@link PlainMaster}.
  */
 public final class NodeLeave {
     private static final String LEAVING = ".leaving";
@@ -108,8 +108,8 @@ public final class NodeLeave {
     }
 
     /**
-     * Excludes other runs until the result is closed. Otherwise one could let the other nodes take over again while
-     * another stops the agent.
+     * Takes a lock that keeps a second {@code mfsha leave} from running until the result is closed. Otherwise a run
+     * with {@code --cancel} could let the other nodes take over again while another run stops the agent.
      */
     public Closeable excludeOtherRuns() throws IOException {
         try {
@@ -152,7 +152,7 @@ public final class NodeLeave {
      * @param status empty if the agent is not running
      */
     public void check(Optional<Status> status) throws IOException {
-        // With --force, the voter state may be unreadable.
+        // With --force, the voter state is not read, because it may be damaged.
         boolean lastLeader = !rules.force() && isLastLeader();
         rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
     }
@@ -297,13 +297,16 @@ public final class NodeLeave {
         DurableFile.install(temporary, installation.resolve("metadata.mfs"));
     }
 
-    /** Saves the time of a copy. mfsmaster renames a metadata file, but never writes to it again (metadata.c). */
+    /**
+     * Creates a hard link to a metadata file, and returns whether that has worked. A link is faster than a copy. It is
+     * as safe, because mfsmaster renames a metadata file but never writes to it again (metadata.c).
+     */
     private static boolean tryLink(Path link, Path existing) {
         try {
             Files.createLink(link, existing);
             return true;
         } catch (IOException _) {
-            return false; // The two directories are on different file systems. A copy reports any other cause.
+            return false; // Probably another file system. The caller copies the file, which reports any other error.
         }
     }
 
@@ -317,7 +320,9 @@ public final class NodeLeave {
         Path renamed = renamedFile(file).orElseThrow();
         boolean asMaster = renamed.toString().endsWith(LEAVING_AS_MASTER);
         rules.checkResumption(asMaster);
-        if (host.hasSystemd()) { // After a reboot, systemd keeps trying to start the agent.
+        // The unit is also stopped, because systemd keeps trying to start the agent if the host has rebooted since the
+        // commit point.
+        if (host.hasSystemd()) {
             host.run("systemctl", "disable", "--no-reload", "--now", UnitsCheck.unitOf(file));
         }
         // The time of the commit gives the same name in every run. DATA_PATH itself may be a mount point.
@@ -355,7 +360,10 @@ public final class NodeLeave {
         }
     }
 
-    /** Comes last, because it may have to copy gigabytes to another file system. */
+    /**
+     * Moves the renamed files of MASTER_DATA_PATH into the archive. This is the last step, because it may have to copy
+     * gigabytes to another file system.
+     */
     private void archiveOutdatedFiles(Path archive) throws IOException {
         if (config.cluster().self().kind().hasReplica() && !outdated.isMarked()) {
             for (Path old : outdated.renamedFiles()) {

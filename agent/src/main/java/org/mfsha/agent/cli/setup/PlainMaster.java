@@ -86,7 +86,8 @@ final class PlainMaster {
         String state = host.hasMasterUnit() ? property(UNIT, "LoadState") : "not-found";
         if (state.equals("masked")) {
             host.run("systemctl", "unmask", "--no-reload", UNIT);
-            state = property(UNIT, "LoadState"); // It stays masked until a reload if another unit refers to it.
+            // If another unit refers to this one, it stays masked until systemd is reloaded.
+            state = property(UNIT, "LoadState");
         }
         boolean temporary = !state.equals("loaded") || isActive(temporaryUnit);
         if (!temporary) {
@@ -128,7 +129,10 @@ final class PlainMaster {
         return property(unit, "ActiveState").equals("active");
     }
 
-    /** Polls, because systemd considers the unit started before mfsmaster has loaded its metadata. */
+    /**
+     * Waits until mfsmaster listens on the client port. The state of the unit does not show that, because systemd
+     * considers it started before mfsmaster has loaded its metadata.
+     */
     private void awaitListening(String unit) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + LOAD_TIMEOUT.toNanos();
         for (int polls = 1; !host.isMasterListening(); polls++) {

@@ -53,7 +53,8 @@ final class RealLeavingHost implements LeavingHost {
 
     @Override
     public String run(String... command) throws IOException, InterruptedException {
-        // The operator's working directory, PWD and PATH may be on MooseFS.
+        // The program gets a fixed working directory and environment. The operator's directory, PWD and PATH may be on
+        // MooseFS, where an access would hang.
         var builder = new ProcessBuilder("/usr/bin/env")
                 .directory(new File("/"))
                 .redirectError(ProcessBuilder.Redirect.INHERIT);

@@ -253,7 +253,7 @@ public final class PeerCodec {
             out.writeUTF(degradation.cause().name());
             out.writeUTF(truncate(degradation.message()));
         }
-        // This text is shortened further if long names would make the report exceed a datagram.
+        // The reason for the termination is shortened further if long names would make the report exceed a datagram.
         int following = Short.BYTES + (report.finalPosition().isPresent() ? 1 + 2 * Long.BYTES : 0);
         int room = Math.min(MAX_REASON_BYTES, DatagramTransport.MAX_PAYLOAD_BYTES - out.size() - following);
         out.writeUTF(report.termination().substring(0, prefixLength(report.termination(), room)));
@@ -444,7 +444,7 @@ public final class PeerCodec {
 
     /** Returns whether a received reason is so long that its sender may have cut off the end. */
     public static boolean mayBeTruncated(String reason) {
-        String longer = reason + "\u20ac"; // No character needs more bytes.
+        String longer = reason + "\u20ac"; // This character needs three bytes, which is the maximum.
         return truncate(longer).length() < longer.length();
     }
 

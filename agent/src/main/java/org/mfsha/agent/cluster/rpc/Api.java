@@ -200,12 +200,16 @@ public final class Api {
      */
     public record SetMaintenance(String node, boolean enabled, String user, String reason) {
         /**
-         * The reason with which {@code mfsha leave} dissolves the cluster, or undoes that. An agent of 0.2.0 turns
-         * maintenance mode on or off instead, and shows this text. It must not change, because 0.2.0 sends it too.
+         * The reason that marks a maintenance request as one to dissolve the cluster, or to cancel that. {@code mfsha
+         * leave} sends it. An agent of 0.2.0 turns maintenance mode on or off instead, and shows this text. It must not
+         * change, because 0.2.0 sends it too.
          */
         public static final String DISSOLUTION = "mfsha leave: do NOT end this while a plain mfsmaster serves";
 
-        /** The reply to a dissolution. An agent of 0.2.0 gives another one. */
+        /**
+         * The reply of an agent that has recorded the dissolution. An agent of 0.2.0 replies with its message about
+         * maintenance mode instead.
+         */
         public static final String DISSOLVED = "dissolved";
     }
 

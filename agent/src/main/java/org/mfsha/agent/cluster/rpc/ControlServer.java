@@ -28,7 +28,10 @@ public final class ControlServer implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(ControlServer.class.getName());
     private static final int MAX_CONNECTIONS = 16;
 
-    /** Long, because only an authorized user gets this far, and a command may stall on a busy host. */
+    /**
+     * The time that a command has to send its request after it has connected. It can be long, because only an
+     * authorized user gets this far. It should be, because a command may stall on a busy host.
+     */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path path;

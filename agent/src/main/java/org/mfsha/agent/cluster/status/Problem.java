@@ -8,13 +8,13 @@ import org.mfsha.moosefs.files.Printable;
  *
  * @param id the kind of problem, which is stable across releases
  * @param severity follows from the ID; release 0.1.0 omits it
- * @param impact likewise
+ * @param impact follows from the ID too; release 0.1.0 omits it
  * @param message the symptom and the remedy; never contains a secret, because it is served over HTTP
  */
 public record Problem(ProblemId id, Optional<Severity> severity, Optional<Impact> impact, String message) {
     /**
-     * Takes severity and impact from this release's table, whatever another release has sent. Sanitizes the message,
-     * which can quote names that other users have chosen.
+     * Replaces the given severity and impact with those of the ID in this release, because another release may have
+     * sent different ones. Also sanitizes the message, which can quote names that other users have chosen.
      */
     public Problem {
         severity = Optional.of(id.severity());

@@ -184,8 +184,9 @@ public enum ProblemId {
     }
 
     /**
-     * Returns the problem that this cause of a degradation is on a node. A replaced leader keeps its cause, which
-     * agents of 0.1.0 rely on, although it no longer affects clients.
+     * Returns the problem to list for a node that has a degradation with this cause. A leader that was replaced for
+     * being unreachable keeps the cause {@link #VIRTUAL_IP_UNREACHABLE}, because agents of 0.1.0 rely on it. That no
+     * longer affects clients, so it is listed as {@link #LEADER_REPLACED}.
      */
     public ProblemId onNode(boolean isLeader) {
         return this == VIRTUAL_IP_UNREACHABLE && !isLeader ? LEADER_REPLACED : this;

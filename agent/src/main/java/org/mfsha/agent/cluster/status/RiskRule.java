@@ -13,8 +13,9 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
- * Decides what a planned change leaves of the service, the quorum, the failover, the second copy of the metadata and
- * the chunk copies. No command has a rule of its own for this. Pure and immutable.
+ * Predicts what the cluster would lose through a planned change, such as the restart of a node. It considers the
+ * service itself, the quorum, the possibility of a failover, the second copy of the metadata, and the copies of chunks.
+ * All commands use this rule instead of one of their own. Immutable, and performs no I/O.
  *
  * <p>The input is a {@link Status}, so that a command can apply the rule while the agent still runs the previous
  * release, as it does during a package upgrade.
@@ -36,7 +37,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     /** Returns what the cluster would lack after a disruption, outages first. Empty if it would lack nothing. */
     public List<Risk> risksOf(Disruption disruption) {
         if (hasProblem(ProblemId.NODE_REMOVED)) {
-            return List.of(); // The status is that of a node which is not a member.
+            return List.of(); // This node has been removed, so the cluster does not depend on it.
         }
         Layout before = layout();
         Layout after = before.after(disruption, status.pause().isEmpty());
@@ -60,8 +61,8 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     }
 
     /**
-     * Returns what the cluster would lack if a node left it. Unlike a stop, that also takes away metadata with
-     * which the node could serve later.
+     * Returns what the cluster would lack if a node left it. This is more than for a stop, because the node's metadata
+     * is then no longer available, and it may be the last copy.
      *
      * @param plainMasterServes whether an mfsmaster serves at the virtual IP; called only if there is no leader
      */
@@ -154,7 +155,10 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         return Optional.empty();
     }
 
-    /** A cluster that is being set up or taken down has no candidate that could use a quorum. */
+    /**
+     * Returns whether losing the quorum would do harm. It does if there is a leader, or if a candidate could be
+     * elected. It does not in a cluster that is still being set up, or is being dissolved.
+     */
     private boolean needsQuorum(Layout after) {
         boolean mayElect = hasServed()
                 && status.noLeaderId().map(BEFORE_ELECTION::contains).orElse(true);
@@ -232,7 +236,10 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             return node.name().equals(name);
         }
 
-        /** An unknown version does not prevent a takeover. */
+        /**
+         * Returns whether this node's mfsmaster can load the metadata of the leader's. An unknown version counts as
+         * compatible.
+         */
         boolean canFollow(Member leader) {
             Optional<MasterRelease> own = node.release();
             Optional<MasterRelease> other = leader.node().release();
@@ -264,7 +271,10 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             };
         }
 
-        /** Returns this layout unless the node is the leader and has a successor. */
+        /**
+         * Returns the layout after the node has switched over to a hot standby. Returns this layout if the node is not
+         * the leader, or has no successor.
+         */
         private Layout withLeaderOtherThan(String node) {
             return leader.equals(Optional.of(node))
                     ? standbys().stream()

@@ -66,9 +66,9 @@ public record Status(
     }
 
     /**
-     * Returns a copy for the commands of a release. They reject an unknown problem ID, and query this agent after a
-     * downgrade until it is restarted, so such a problem is listed as {@code agent-outdated}. An unknown
-     * {@code noLeaderId} is omitted.
+     * Returns a copy that the commands of the given release can parse. After a downgrade, older commands query this
+     * agent until it is restarted, and they reject IDs that they do not know. Such a problem is therefore listed as
+     * {@code agent-outdated}, and such a {@code noLeaderId} is omitted.
      *
      * @param release empty for 0.1.0, which does not send its version
      */

@@ -42,7 +42,7 @@ public record TakeoverRecord(
     /** The reason of a takeover by a node whose host had lost power or crashed, while there was no leader. */
     public static final String COLD_START = "cold-start";
 
-    /** Follows the number of chunk operations that a takeover could not verify, in its warning. */
+    /** The text that follows the number in the warning of a takeover that could not verify some chunk operations. */
     public static final String UNVERIFIED_CHUNKS = " chunk operations are unverified";
 
     public TakeoverRecord {
@@ -67,8 +67,8 @@ public record TakeoverRecord(
     }
 
     /**
-     * Returns whether acknowledged changes may be missing although none is listed: they may have been only in the page
-     * cache, or on a host that has not returned.
+     * Returns whether acknowledged changes may be missing although none is listed as lost. Such changes may have
+     * existed only in the page cache of a host that crashed, or on a host that has not returned.
      */
     public boolean mayHaveUnknownLoss() {
         boolean leaderReplaced =

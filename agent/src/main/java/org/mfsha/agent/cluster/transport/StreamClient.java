@@ -76,8 +76,8 @@ public final class StreamClient implements AutoCloseable {
         if (e instanceof RemoteException) {
             return e;
         }
-        // The duration shows whether a timeout of the other agent may have closed the connection. It is coarse,
-        // because callers suppress repeated messages.
+        // The message includes the duration, which shows whether a timeout of the other agent may have closed the
+        // connection. It has only whole seconds, so that callers can still recognize and suppress repeated messages.
         long seconds = timeout.elapsedMillis() / 1_000;
         IOException wrapped = timeout.expired()
                 ? new SocketTimeoutException(context + ": timed out")

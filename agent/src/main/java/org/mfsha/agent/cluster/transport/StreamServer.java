@@ -164,7 +164,10 @@ public final class StreamServer implements AutoCloseable {
         }
     }
 
-    /** The other node sees only a closed connection. Rate-limited, because a handshake is not authenticated yet. */
+    /**
+     * Logs that a connection from a node has timed out, because that node itself sees only a closed connection. The log
+     * messages are rate-limited, because an unauthenticated sender can cause them.
+     */
     private void warnAboutTimeout(InetAddress peer, String step, SocketTimeout timeout) {
         long now = System.nanoTime();
         long last = lastTimeoutWarning.get();
@@ -243,7 +246,10 @@ public final class StreamServer implements AutoCloseable {
         channel.flush();
     }
 
-    /** Also consumes the rest of the request. A client that is still sending would get a reset instead of the error. */
+    /**
+     * Sends an error, and then reads the rest of the request. Otherwise a client that is still sending would get a
+     * connection reset instead of the error.
+     */
     private static void sendError(EncryptedChannel channel, String message, RecordInput body) throws IOException {
         channel.write(RecordType.ERROR, message, EncryptedChannel.MAX_ERROR_CHARS);
         channel.flush();
