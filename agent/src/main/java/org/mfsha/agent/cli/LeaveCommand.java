@@ -51,8 +51,8 @@ final class LeaveCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "with --master, if there is no leader: do not check that this host has the newest "
-                    + "metadata, and that all other candidates are kept from taking over")
+            description = "with --master, if there is no leader: continue even if this host may lack the newest"
+                    + " metadata, or another candidate could still take over")
     private boolean force;
 
     @Option(

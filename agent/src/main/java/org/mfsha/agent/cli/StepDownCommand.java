@@ -83,7 +83,7 @@ final class StepDownCommand implements Callable<Integer> {
             clearance = awaitClearance(config, polling); // The new leader has to grant the permit again.
         }
         if (clearance.needsSwitchover()) {
-            throw new CommandException(ExitStatus.FAILED, "this node is the leader again: repeat the command");
+            throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
         }
         List<Risk> risks = clearance.risks();
         out.println(clearance.status().node() + " can now be restarted"

@@ -236,9 +236,9 @@ public final class DeletionRecord {
             }
         } else if (found.isEmpty() && held.stream().noneMatch(waiting -> waiting.connection() == connection)) {
             segment.release();
-        // A segment without a command also waits behind the held ones of its connection, because a retransmitted
-        // segment can contain the rest of a held command.
         } else {
+            // A segment without a command also waits behind the held ones of its connection, because a retransmitted
+            // segment can contain the rest of a held command.
             found.forEach(unsentFinished::remove);
             unsent.addAll(found);
             commands += found.size();

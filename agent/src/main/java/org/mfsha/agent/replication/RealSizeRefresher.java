@@ -54,7 +54,10 @@ final class RealSizeRefresher implements HotStandbyTask {
                             .await(version.getAsLong(), master.get(), () -> maySave(standby))
                             .filter(saved -> saved.version() >= version.getAsLong())
                             .isPresent()) {
-                LOG.log(Level.INFO, "the standby will be reloaded, because the real sizes of files have changed");
+                LOG.log(
+                        Level.INFO,
+                        "the standby will be reloaded, because its sizes of files including all copies,"
+                                + " which quotas use, differ from those of the leader");
                 standby.markSuperseded();
                 reloads.reloaded(BootClock.nanos());
             }

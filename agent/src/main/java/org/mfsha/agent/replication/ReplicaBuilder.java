@@ -202,7 +202,8 @@ final class ReplicaBuilder {
         try {
             ReplicaDir replica = ReplicaDirAssembler.assemble(source, directory, untilVersion);
             if (replica.nextVersion() < minVersion) {
-                throw new IOException("the leader's files end before this node's, at version " + replica.nextVersion());
+                throw new IOException("the new replica ends at version " + replica.nextVersion()
+                        + ", but this node needs all entries before version " + minVersion);
             }
             DurableFile.fsyncParent(directory);
             store.chownToMaster(directory);
@@ -319,7 +320,7 @@ final class ReplicaBuilder {
             Standby standby = Standby.load(replica, lineage, store, launcher, bytes -> {
                 replayed.set(bytes);
                 if (obsolete.getAsBoolean()) {
-                    throw new CancellationException("its files have been replaced");
+                    throw new CancellationException("the files of the replica were replaced while it was loading");
                 }
             });
             complete = true;

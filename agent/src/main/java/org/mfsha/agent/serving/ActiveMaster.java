@@ -182,10 +182,13 @@ public final class ActiveMaster implements AutoCloseable {
      */
     void scheduleEndOfOverrides(MasterLauncher launcher) {
         for (StartupTimer timer : StartupTimer.values()) {
-            retries.runAfter(launcher.overrideDuration(timer), "could not restore " + timer.key(), () -> {
-                launcher.endOverride(timer, directory());
-                master().reload();
-            });
+            retries.runAfter(
+                    launcher.overrideDuration(timer),
+                    "could not restore the configured value of " + timer.key(),
+                    () -> {
+                        launcher.endOverride(timer, directory());
+                        master().reload();
+                    });
         }
     }
 

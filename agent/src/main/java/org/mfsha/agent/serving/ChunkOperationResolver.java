@@ -75,8 +75,10 @@ final class ChunkOperationResolver {
             standby.resolved(resolution);
             resolution
                     .entries()
-                    .forEach(entry ->
-                            LOG.log(Level.INFO, "undoing an operation that no chunkserver has confirmed: {0}", entry));
+                    .forEach(entry -> LOG.log(
+                            Level.INFO,
+                            "undoing a chunk operation that no chunkserver has confirmed, with the changelog entry {0}",
+                            entry));
         }
         phases.endPhase("check-chunks");
         return resolution;

@@ -73,8 +73,8 @@ public final class DeletionRecorder implements AutoCloseable {
                     // The first failures are not reported. They are normal after another program has flushed the
                     // nftables ruleset, until the agent has restored it.
                     if (++failures == 5 && closed.getCount() > 0) {
-                        problem = Optional.of("could not record the deletions of mfsmaster, so a takeover can destroy"
-                                + " chunk copies: " + Failures.message(e));
+                        problem = Optional.of("could not record which chunk copies mfsmaster is deleting,"
+                                + " so a takeover can destroy further copies: " + Failures.message(e));
                         LOG.log(Level.WARNING, problem.get());
                     }
                     pause(Math.min(failures, 30) * CHECK_INTERVAL / 2);

@@ -203,7 +203,7 @@ final class SyncReplication implements AutoCloseable {
                         Level.WARNING,
                         after.isEmpty()
                                 ? "synchronous replication is not active, so new changes have no second copy: {0}"
-                                : "synchronous replication continues with {1}: {0}",
+                                : "{0}; synchronous replication continues with {1}",
                         standbys.removalCause(),
                         after);
             }

@@ -199,7 +199,7 @@ final class LeadershipTest {
     void reportsHangWithoutSuccessorUntilSuspension() throws Exception {
         lead(Settings.DEFAULT.withHangMillis(1_000));
 
-        node.awaitProblem("so it is kept until the storage responds");
+        node.awaitProblem("so mfsmaster is not killed until the storage responds");
         node.execute(new Action.Suspend());
 
         assertThat(node.nextEvent()).isEqualTo(new Event.MasterResponsive(2));
@@ -211,7 +211,7 @@ final class LeadershipTest {
 
         node.reconfigure(settings -> settings.withHangMillis(100));
 
-        node.awaitProblem("so it is kept until the storage responds");
+        node.awaitProblem("so mfsmaster is not killed until the storage responds");
     }
 
     @Test

@@ -166,19 +166,19 @@ public final class StepDownPolicy {
         if (successors.stalled()) {
             stalledNanos += sinceLastReport;
             return new Decision.Stay("too few nodes can write to their disks for another mfsmaster to start,"
-                    + " so it is kept until the storage responds");
+                    + " so mfsmaster is not killed until the storage responds");
         }
         long timeout = Math.max(limits.minHangNanos(), RELOAD_MARGIN * loadNanos) + stalledNanos;
         if ((couldBeReplaced && confirmed) || hangNanos >= timeout) {
             return new Decision.Kill();
         }
         if (couldBeReplaced) {
-            return new Decision.Stay("it is replaced unless it replies now");
+            return new Decision.Stay("a standby takes over unless mfsmaster replies now");
         }
         return new Decision.Stay((successors.hotStandby()
                         ? "a quorum could not write to its disks"
                         : "no hot standby with a responding disk is available")
-                + ", so it is restarted only after "
+                + ", so mfsmaster is restarted only after "
                 + timeout / SECOND + " s");
     }
 

@@ -228,7 +228,8 @@ public final class DeletionCheck {
             return Optional.empty();
         }
         if (!reconnected.isEmpty()) {
-            return Optional.of("chunkservers that could not be asked about deletions to register again");
+            return Optional.of(
+                    "chunkservers to register again, because they did not answer queries about deleted chunks");
         }
         return Optional.of(
                 collected

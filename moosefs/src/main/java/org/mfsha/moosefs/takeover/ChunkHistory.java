@@ -217,7 +217,8 @@ final class ChunkHistory {
                 return;
             }
             if (firstVersion(unknown(operations)) == version) {
-                throw new MetadataException("the metadata of version " + version + " lacks the file of that entry");
+                throw new MetadataException("the metadata of version " + version
+                        + " does not contain the file that changelog entry " + version + " changes");
             }
             version = firstVersion(unknown(operations));
         }

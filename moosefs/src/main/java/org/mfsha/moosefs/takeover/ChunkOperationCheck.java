@@ -230,7 +230,7 @@ public final class ChunkOperationCheck {
                     history.ignoreAsLost(operation);
                     entries.add(SETVERSION.format(operation.chunk(), operation.previousVersion()));
                 } else {
-                    report(operation, "it was left unchanged");
+                    report(operation, "the chunk was left unchanged");
                 }
             }
             rollBack(select(newChunks));
@@ -317,7 +317,7 @@ public final class ChunkOperationCheck {
                 } else if (!positions.isEmpty() && !isCertainlyLost(operation)) {
                     report(
                             operation,
-                            "the file has its previous " + ChunkOperation.name(previous)
+                            "it was undone and the file has its original " + ChunkOperation.name(previous)
                                     + " again, so a write that was in progress fails");
                 }
             }
@@ -346,7 +346,7 @@ public final class ChunkOperationCheck {
         private void report(ChunkOperation operation, String outcome) {
             List<String> silent = silentChunkservers(operation);
             String cause = silent.isEmpty()
-                    ? "no chunkserver has executed it"
+                    ? "no chunkserver has executed the operation"
                     : silent.size() + " chunkservers did not answer or were scanning a disk, such as "
                             + silent.getFirst();
             unverified.add(new Unverified(operation, cause + "; " + outcome));

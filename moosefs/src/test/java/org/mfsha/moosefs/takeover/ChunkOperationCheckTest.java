@@ -425,7 +425,7 @@ class ChunkOperationCheckTest {
         planner.close();
         load(TestMetadataFiles.chunks(70, (int) NOW + 100));
 
-        assertOnlyReported(resolve(ABSENT, ABSENT), "no chunkserver has executed it");
+        assertOnlyReported(resolve(ABSENT, ABSENT), "no chunkserver has executed the operation");
     }
 
     private static void assertOnlyReported(ChunkResolution resolution, String reason) {

@@ -50,7 +50,8 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
                 : List.of(new Finding(
                         ProblemId.CHUNKSERVERS_UNREACHABLE,
                         "this host cannot connect to some chunkservers: " + String.join(", ", unreachable),
-                        "after a takeover, it cannot verify their deletions, and has to disconnect them briefly",
+                        "after a takeover, this host cannot ask them whether interrupted deletions of chunks have"
+                                + " finished, and has to disconnect them briefly instead",
                         "allow all candidates to connect to these ports"));
     }
 }

@@ -274,7 +274,7 @@ public final class HostChecks {
         }
         return running.isPresent()
                 ? MemoryCheck.of(MemoryRequirement.forSecondMaster(running.getAsLong(), PROC), PROC)
-                : new NotChecked("memory", "no mfsmaster on this host shows how much is needed");
+                : new NotChecked("memory", "no mfsmaster is running on this host, so the need is unknown");
     }
 
     /** Returns the PID of the mfsmaster that mfsha runs on this host, if any. */

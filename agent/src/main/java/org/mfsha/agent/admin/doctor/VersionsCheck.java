@@ -82,7 +82,8 @@ public record VersionsCheck(
                                 ProblemId.MOOSEFS_OUTDATED,
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
-                                "it is not known to read the leader's metadata, so these nodes cannot take over",
+                                "that version may be unable to read the leader's metadata,"
+                                        + " so these nodes cannot take over",
                                 "install MooseFS " + leaderVersion
                                         + " on these nodes; the agent loads the new version automatically"))));
         if (findings.isEmpty()) {

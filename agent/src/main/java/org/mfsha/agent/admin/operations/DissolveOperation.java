@@ -47,7 +47,8 @@ public final class DissolveOperation implements Operation<Api.SetMaintenance, St
         dissolution.recordDissolvedBy(origin);
         core.notifySelfChanged();
         if (!core.await(view -> !view.localStatus().hot(), TIMEOUT)) {
-            throw new OperationException("this node could still take over: try again");
+            throw new OperationException(
+                    "this node has recorded the dissolution, but is still ready to take over: try again");
         }
         if (core.view().leading().isPresent()) { // This node has won an election meanwhile.
             dissolution.forgetDissolvedBy();

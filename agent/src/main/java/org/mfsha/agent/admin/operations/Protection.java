@@ -69,7 +69,7 @@ public final class Protection {
         return (isActive() ? ".\nFor up to " + seconds(gap) + " s afterwards, " + withoutStandby() : "")
                 + (lost.isEmpty()
                         ? ".\nThis node could take over again after about " + seconds(loadTime.get())
-                                + " s, as long as it last took to load the metadata."
+                                + " s, which is how long it last took to load the metadata."
                         : ".\nWARNING: afterwards, " + Risk.describe(lost) + ".");
     }
 

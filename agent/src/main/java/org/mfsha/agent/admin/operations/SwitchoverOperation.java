@@ -187,7 +187,8 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     private void refuseIfProtectionIsLost(NodeId target) throws OperationException {
         List<Risk> lost = protection.lostBySwitchover(target.name());
         if (!lost.isEmpty()) {
-            throw new OperationException("afterwards, " + Risk.describe(lost) + "; `mfsha switchover` accepts that");
+            throw new OperationException("after a switchover to " + target + ", " + Risk.describe(lost)
+                    + "; to switch over anyway, run `mfsha switchover`");
         }
     }
 

@@ -51,7 +51,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final Optional<Position> finalPosition;
     private final Supplier<Duration> voteWriteTime;
     private final LeaderProbe leaderProbe;
-    private final CheckFailure pathFailure = new CheckFailure("the paths of the clients");
+    private final CheckFailure pathFailure = new CheckFailure("whether clients can reach the candidates");
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
     private volatile List<Problem> sharedProblems = List.of();

@@ -152,7 +152,7 @@ public final class Verifier {
             ComparisonResult comparison =
                     MetadataComparison.of(leader, rebuilt, ClosedSessions.findUnmatched(leader, rebuilt));
             if (copy.filter().lacksLocks() || hadInvalidLocks) {
-                comparison = comparison.without(LOCK_SECTIONS, "the standby lacks some of the locks");
+                comparison = comparison.without(LOCK_SECTIONS, "the standby could not replay some file locks");
             }
             keep = !comparison.isEqual();
             return keep ? different(target, comparison, workDir, startNanos) : equal(target, comparison, startNanos);

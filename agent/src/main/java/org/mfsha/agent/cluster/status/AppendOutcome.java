@@ -28,8 +28,9 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
         String more = fileCount > files.size() ? " and " + (fileCount - files.size()) + " more" : "";
         return fileCount == 0
                 ? Optional.empty()
-                : Optional.of("appends did not wait for another mount; if it was appending too, records may be "
-                        + "missing: " + String.join(", ", files) + more + "; the new leader's log has the paths");
+                : Optional.of("appends continued without waiting for another mount that had the file open;"
+                        + " if that mount was appending too, records may be missing: " + String.join(", ", files)
+                        + more + "; the new leader's log has the paths");
     }
 
     /** Returns one line for each kind of risk. */

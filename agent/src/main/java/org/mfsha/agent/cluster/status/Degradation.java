@@ -5,7 +5,7 @@ package org.mfsha.agent.cluster.status;
  * afterwards.
  *
  * @param node the affected node, which may differ from the node that reports the condition
- * @param cause the kind of problem. Its scope is {@link Scope#DEGRADATION}, except in health reports, in which agents
+ * @param cause the kind of problem. Its scope is degradation, except in health reports, in which agents
  *     also use this record to pass on shared problems
  * @param message the symptom and the remedy; never contains a secret
  */

@@ -29,7 +29,8 @@ public record ResendOutcome(int failedCount, List<String> failed, List<Long> abs
         }
         if (!absentSessions.isEmpty()) {
             lines.add("sessions " + absentSessions
-                    + " did not reconnect in time; if they return, they may repeat an exchange or mfsappendchunks");
+                    + " did not reconnect in time; if they return, they may execute"
+                    + " a rename with RENAME_EXCHANGE or an mfsappendchunks a second time");
         }
         return lines;
     }

@@ -424,7 +424,7 @@ public final class ChangelogStream implements AutoCloseable {
         listener.onStored(0); // An entry that arrives after the check is discarded, so it must not be acknowledged.
         if (!connection.hasInput()) {
             reconnectedFor = expected;
-            throw new IOException("mfsmaster has new entries, but none arrives");
+            throw new IOException("mfsmaster has newer changelog entries, but the connection delivers none");
         }
         listener.onStored(sink.nextVersion());
     }

@@ -172,10 +172,19 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         try {
             Set<String> repaired = CheckpointRepair.apply(checkpoint);
             if (!repaired.isEmpty()) {
-                LOG.log(Level.INFO, "corrected the records of clients in the sections {0} of the checkpoint", repaired);
+                LOG.log(
+                        Level.INFO,
+                        "corrected records of open files, locks or sessions that mfsmaster could not load or replay,"
+                                + " in the sections {0} of the checkpoint",
+                        repaired);
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not correct the records of clients in {0}: {1}", checkpoint, e.getMessage());
+            LOG.log(
+                    Level.WARNING,
+                    "could not check or correct the open files, locks and sessions in checkpoint {0},"
+                            + " so it is loaded unchanged: {1}",
+                    checkpoint,
+                    e.getMessage());
         }
     }
 

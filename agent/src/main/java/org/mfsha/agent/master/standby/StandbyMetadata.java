@@ -88,7 +88,7 @@ record StandbyMetadata(ReplicaDir replica, ReplicaDirStore store, MasterLauncher
 
     private static void failIfInterrupted() throws InterruptedIOException {
         if (Thread.currentThread().isInterrupted()) {
-            throw new InterruptedIOException("the search took too long, or the leadership has ended");
+            throw new InterruptedIOException("the search took too long, or this node is no longer the leader");
         }
     }
 }

@@ -123,7 +123,7 @@ final class DeletionVerifier {
         List<Deletion> verified = check.verified(inherited, BootClock.nanos());
         if (!verified.isEmpty()) {
             record.finished(verified);
-            LOG.log(Level.INFO, "verified {0} interrupted deletions", verified.size());
+            LOG.log(Level.INFO, "verified the results of {0} interrupted deletions of chunk copies", verified.size());
         }
         check.nextToReconnect(inherited, BootClock.nanos()).ifPresent(source -> reconnect(source, inherited));
         check.due(inherited, BootClock.nanos()).forEach((server, chunks) -> {

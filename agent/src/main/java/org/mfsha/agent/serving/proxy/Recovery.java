@@ -354,7 +354,8 @@ public final class Recovery implements AutoCloseable {
         for (AppendRisks.File file : risks.files()) {
             LOG.log(
                     Level.WARNING,
-                    "appends to {0} did not wait for the mount on {1}; if it was appending too, records may be missing",
+                    "appends to {0} continued without waiting for the mount on {1};"
+                            + " if that mount was appending too, records may be missing",
                     paths.getOrDefault(file.inode(), "a file") + " (inode " + file.inode() + ")",
                     mounts.hostOf(file.session()));
         }
