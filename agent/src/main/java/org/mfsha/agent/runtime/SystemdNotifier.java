@@ -28,9 +28,9 @@ final class SystemdNotifier {
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * How often the core thread is checked within one watchdog timeout. Ten checks leave enough time: the first
-     * keep-alive for a blocked disk takes up to three intervals, and the core's last keep-alive may already be a third
-     * of the timeout old.
+     * How often the core thread is checked within one watchdog timeout. If that thread only waits for a
+     * blocked disk, this class sends the keep-alives in its place. Recognizing that state takes up to three checks, and
+     * the core's last keep-alive may already be a third of the timeout old, so ten checks leave enough time.
      */
     private static final int CHECKS_PER_TIMEOUT = 10;
 

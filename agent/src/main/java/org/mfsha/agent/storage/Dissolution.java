@@ -47,7 +47,10 @@ public final class Dissolution {
                 + " with `mfsha leave --cancel`");
     }
 
-    /** Records that another node is dissolving the cluster. This node is then no longer the last leader. */
+    /**
+     * Records that another node is dissolving the cluster. This replaces any record that this node itself may continue
+     * as the plain master.
+     */
     public synchronized void recordDissolvedBy(String node) throws IOException {
         forgetLastLeader();
         DurableFile.write(dissolvedFile, List.of(node));

@@ -298,7 +298,8 @@ public final class Firewall implements AutoCloseable {
      * contain a deletion command, and nearly every reply to one. The commands for which clients wait bypass the queue,
      * unless a segment mixes commands of different types. This method is thread-safe.
      *
-     * @param lease how long mfsmaster serves after this process has frozen; commands are held at least that long
+     * @param lease how long mfsmaster can keep serving after this process has frozen. If this process freezes, the
+     *     kernel keeps queuing commands for at least that time, so that no unrecorded command is sent
      */
     public SegmentQueue queueDeletions(Duration lease) throws IOException {
         String ipv6 = "meta nfproto != ipv4 accept";

@@ -153,8 +153,8 @@ final class BufferedWrites {
     }
 
     /**
-     * Records a client's WRITE_CHUNK_END. If the write has failed, or may have, the proxy keeps waiting for the retry.
-     * The client sleeps longer before each retry.
+     * Records a client's WRITE_CHUNK_END. If the write has failed, or may have, appends to the file keep waiting until
+     * the client has retried it. That wait grows with each failure, as the client's sleep before a retry does.
      */
     void ended(Request end, Slot slot, long now) {
         Messages.WriteResult result = Messages.writeResult(end.packet);

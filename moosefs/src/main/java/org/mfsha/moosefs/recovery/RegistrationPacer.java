@@ -27,7 +27,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
  */
 public final class RegistrationPacer {
     /**
-     * The minimum length of a turn of the registration. The turn lasts until mfsmaster has processed what has passed.
+     * Clients and registering chunkservers take turns in using mfsmaster. This is the minimum length of the
+     * chunkservers' turn, which lasts until mfsmaster has processed the packets that were released for it.
      */
     static final long MIN_TURN = Duration.ofMillis(5).toNanos();
 
@@ -159,8 +160,8 @@ public final class RegistrationPacer {
     }
 
     /**
-     * Starts the next turn of the registration if it is due. Returns the time until the next call; empty if nothing is
-     * held.
+     * Releases the held registration packets if it is the chunkservers' turn to use mfsmaster. Returns the time until
+     * the next call, or empty if no packet is held.
      */
     public Optional<Duration> advance(Demand demand, long now) {
         if (stoppedAt.isEmpty()) {

@@ -200,7 +200,8 @@ final class ChunkHistory {
     }
 
     /**
-     * Searches until the previous chunks are known. After a failure, {@link #of} has those that were found.
+     * Determines for each operation which chunk the file had at that position before the operation. If the search
+     * fails, {@link #of} still returns the chunks that were found until then.
      *
      * @throws IOException if the source fails, or its metadata lacks a file
      */

@@ -30,10 +30,11 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * memory. The oldest locks beyond {@link #MAX_LOCKS} are replaced by a single lock of unknown cause, which may belong
  * to any file.
  *
- * <p>Unrecognized entries: unlocking a deleted chunk aborts the replay, and unlocking a chunk that another client is
- * writing loses data. An unrecognized entry may have deleted or shared a chunk, opened its file in another session, or
- * been a write itself. The locks that exist at that point are therefore left to expire, which takes at most two
- * minutes. For later locks, the tracker no longer assumes that only one session has the file open.
+ * <p>A takeover uses this information to release some locks early. That needs certainty: unlocking a deleted chunk
+ * aborts the replay, and unlocking a chunk that another client is writing loses data. An entry that the tracker does
+ * not recognize may have deleted or shared a chunk, opened its file in another session, or been a write itself. The
+ * locks that exist at such an entry are therefore left to expire, which takes at most two minutes. For later locks, the
+ * tracker assumes that other sessions may have the file open too.
  */
 final class ChunkLockTracker implements Tracker {
     /** The duration of a lock set by WRITE or TRUNC. */

@@ -173,7 +173,7 @@ public final class InheritedState {
         return sleepingWrites;
     }
 
-    /** Returns the last changes that must not be executed again. */
+    /** Returns the previous master's last changes that would do harm if a client's resent request repeated them. */
     public RecentChanges changes() {
         return changes;
     }

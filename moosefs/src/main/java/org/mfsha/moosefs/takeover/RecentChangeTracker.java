@@ -93,10 +93,9 @@ final class RecentChangeTracker implements Tracker {
             case CREATE -> created(name(entry, 0), entry.numericResult());
             case SNAPSHOT -> {
                 if (entry.number(0) != 0) {
-                    removals.clear();
+                    removals.clear(); // A snapshot can create any name in existing directories.
                 } else if ((entry.number(3) & FORCE_REMOVAL) == 0) {
-                    // A snapshot can create any name in existing directories. This is mfsrmsnapshot without -f. With
-                    // -f, the name may still exist afterwards.
+                    // This is mfsrmsnapshot without -f. With -f, the name may still exist afterwards.
                     removed(name(entry, 1), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
                 }
             }

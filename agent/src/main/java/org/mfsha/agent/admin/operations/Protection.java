@@ -62,7 +62,10 @@ public final class Protection {
                 .toList();
     }
 
-    /** Returns the sentences that follow the result of a dry run. */
+    /**
+     * Returns sentences for the dry run of a switchover. They state for how long changes would have no second copy, and
+     * when this node could take over again.
+     */
     String forecast(String successor) {
         Duration gap = view.protection().lastSwitchoverGap().orElse(USUAL_GAP);
         List<Risk> lost = lostBySwitchover(successor);

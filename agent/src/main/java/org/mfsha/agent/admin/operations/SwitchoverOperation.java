@@ -118,7 +118,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
                 + (outcome.lost().isEmpty() ? "" : "\nWARNING: " + Risk.describe(outcome.lost()));
     }
 
-    /** A completed switchover, and the protections that it has taken away. */
+    /** A completed switchover, and the risks that it has caused, such as that no node can take over any more. */
     private record Outcome(TakeoverRecord takeover, List<Risk> lost) {}
 
     private static String describe(TakeoverRecord takeover) {

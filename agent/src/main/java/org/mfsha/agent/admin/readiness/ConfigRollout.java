@@ -71,7 +71,10 @@ record ConfigRollout(ClusterConfig nodes, List<Node> recipients, SharedConfig pr
         return new ConfigRollout(nodes, recipients, previous, config);
     }
 
-    /** With external election there is no quorum, and no guarantee for a node that is unreachable. */
+    /**
+     * Returns how many nodes must learn of a configuration change. With external election, this node alone is enough,
+     * so an unreachable node can later take over with the old configuration.
+     */
     private static int quorum(ClusterConfig nodes) {
         return nodes.isExternal() ? 1 : nodes.quorumSize();
     }

@@ -237,7 +237,12 @@ public final class NodeLeave {
         }
     }
 
-    /** @param wasServing whether the cluster had a leader until this run stopped the agent */
+    /**
+     * Undoes the agent's changes to the network, and exports or archives the metadata in MASTER_DATA_PATH.
+     *
+     * @param wasServing whether the cluster had a leader until this run stopped the agent. Only then can the export use
+     *     the metadata that mfsmaster has saved at its exit
+     */
     private void cleanUpCandidate(boolean wasServing) throws IOException, InterruptedException {
         ImportPermit permit = ImportPermit.of(config);
         boolean unmanaged = host.isMasterRunning();

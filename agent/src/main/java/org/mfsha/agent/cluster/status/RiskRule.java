@@ -121,7 +121,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
                 .anyMatch(position -> position.epoch() >= epoch);
     }
 
-    /** Returns the reachable candidates other than the leader. Without one, a second copy cannot arise. */
+    /** Returns the reachable candidates other than the leader. Only they can store a second copy of the metadata. */
     public List<NodeStatus> otherCandidates() {
         return status.nodes().stream()
                 .filter(node -> isCandidate(node) && node.reachable() && !isLeader(node.name()))

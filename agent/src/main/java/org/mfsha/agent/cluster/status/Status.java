@@ -52,7 +52,7 @@ public record Status(
             ProblemId.MASTER_CONFIG_ERROR,
             ProblemId.CHECK_FAILED);
 
-    /** The problems that release 0.2.0 does not know either. */
+    /** The problem IDs that were added after release 0.2.0, whose commands cannot decode them. */
     private static final Set<ProblemId> ADDED_LATER = Set.of(ProblemId.CHUNKS_MISSING);
 
     public Status {

@@ -31,7 +31,10 @@ final class UnverifiedChunks {
     private volatile long missingChunks;
     private int logged;
 
-    /** @param earlierUnverified whether a recent takeover had such operations, whose chunks may still be missing */
+    /**
+     * @param unverified the chunk operations for which this takeover could not learn whether they were executed
+     * @param earlierUnverified whether a recent takeover had such operations too, whose chunks may still be missing
+     */
     UnverifiedChunks(VirtualIp virtualIp, List<Unverified> unverified, boolean earlierUnverified) {
         this.earlierUnverified = earlierUnverified;
         this.virtualIp = virtualIp;
