@@ -49,7 +49,10 @@ public final class NativeSocket implements AutoCloseable {
         }
     }
 
-    /** See {@link FileDescriptor#awaitReadable}. */
+    /**
+     * Waits until the socket is readable or the timeout expires, and returns whether it is readable. See
+     * {@link FileDescriptor#awaitReadable}.
+     */
     public boolean awaitReadable(Duration timeout) throws LinuxException {
         return descriptor.awaitReadable(timeout);
     }

@@ -55,12 +55,18 @@ final class AgentOptions {
         }
     }
 
-    /** Returns the rule for planned changes, applied to the agent's current status. */
+    /**
+     * Requests the agent's current status, and returns a {@link RiskRule} for it. The rule predicts what the cluster
+     * would lose through a planned change, such as the restart of a node.
+     */
     RiskRule risks() throws CommandException {
         return risks(request(Api.STATUS, Api.THIS_RELEASE, STATUS_TIMEOUT));
     }
 
-    /** Returns the rule for planned changes, applied to a status of the agent. */
+    /**
+     * Returns a {@link RiskRule} for the given status of the agent. The rule predicts what the cluster would lose
+     * through a planned change, such as the restart of a node.
+     */
     RiskRule risks(Status status) throws CommandException {
         try {
             var reader = new ConfigReader();

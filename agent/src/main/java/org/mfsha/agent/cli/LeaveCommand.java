@@ -119,8 +119,8 @@ final class LeaveCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the protections that the other nodes would lack without this one. Returns none with {@code --master},
-     * because the cluster is then not meant to continue.
+     * Returns what the cluster would lack if this node left it, such as a quorum or a standby that can take over.
+     * Returns none with {@code --master}, because the cluster is then not meant to continue.
      */
     private List<Risk> risks(NodeLeave leave, Optional<Status> status) throws CommandException {
         if (master) {
@@ -153,7 +153,10 @@ final class LeaveCommand implements Callable<Integer> {
         return load + ".\nThe cluster will be dissolved, so that no other node can take over.";
     }
 
-    /** Keeps all reachable nodes from taking over, and returns the status that confirms it. */
+    /**
+     * Records the dissolution of the cluster on the other reachable nodes that have metadata, which keeps them from
+     * taking over. Waits for a status in which no other node is a hot standby, and returns that status.
+     */
     private Status dissolve(NodeLeave leave, Status before) throws CommandException, IOException, InterruptedException {
         for (NodeStatus node : LeaveRules.otherReplicas(before)) {
             if (node.reachable() && !setDissolved(node, true).equals(Api.SetMaintenance.DISSOLVED)) {

@@ -57,7 +57,10 @@ final class SkipEntryCommand implements Callable<Integer> {
         return ExitStatus.OK;
     }
 
-    /** Returns the number of skipped entries. */
+    /**
+     * Skips each further changelog entry that the standby rejects, until the standby has loaded. Returns the number of
+     * skipped entries, or fails if there are too many or the load takes too long.
+     */
     private int skipLaterEntries() throws CommandException {
         long deadline = System.nanoTime() + LOAD_TIMEOUT.toNanos();
         for (int skipped = 0; skipped < MAX_SKIPPED - 1 && System.nanoTime() - deadline < 0; ) {

@@ -61,8 +61,8 @@ final class StepDownCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     /**
-     * The status at the time when this node was allowed to restart, and the protections that the cluster lacks during
-     * the restart.
+     * The status at the time when this node was allowed to restart, and what the cluster lacks during the restart, such
+     * as a standby that can take over.
      */
     private record Clearance(Status status, List<Risk> risks) {
         boolean needsSwitchover() {

@@ -104,7 +104,11 @@ final class WarmUpCommand implements Callable<Integer> {
         }
     }
 
-    /** @param route returns the address to which the client connects in order to reach the server */
+    /**
+     * Starts a stream server on the loopback address, and exchanges one request and its reply with that server.
+     *
+     * @param route returns the address to which the client connects in order to reach the server
+     */
     static void exchangeStream(KeyRing key, UnaryOperator<InetSocketAddress> route) throws Exception {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (StreamServer server =

@@ -100,9 +100,9 @@ public final class CurrentView {
     }
 
     /**
-     * Records whether acknowledged changes currently have a second copy, for {@link #protection}. Only
-     * {@code SYNCHRONOUS = on} is counted: {@code strict} acknowledges nothing without a standby, and {@code off}
-     * promises no copy.
+     * Records in the {@link #protection} counter whether a synchronous standby currently stores the changes that this
+     * leader acknowledges. Only {@code SYNCHRONOUS = on} is counted: {@code strict} acknowledges nothing without a
+     * standby, and {@code off} does not promise that a standby has the changes.
      */
     public void countProtection(SynchronousStandbys.Mode mode) {
         Coordinator.View latest = view;

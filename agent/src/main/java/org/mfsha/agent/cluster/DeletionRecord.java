@@ -36,7 +36,10 @@ public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
     public static final Duration RETRY = Duration.ofMillis(50);
 
-    /** Replaces {@link #RETRY} while a leader has nothing to send or to repeat. */
+    /**
+     * The interval between calls of {@link #advance} while a leader has nothing to send or to repeat. It replaces the
+     * shorter {@link #RETRY}.
+     */
     private static final Duration IDLE_INTERVAL = Duration.ofMillis(250);
 
     /**
@@ -107,7 +110,10 @@ public final class DeletionRecord {
     private long refreshAt;
     private Optional<Deletion> refreshedUpTo = Optional.empty();
 
-    /** Counts the commands of this node. An update's serial is the number of its last command. */
+    /**
+     * The number of deletion commands that this node has queued for sending to the other nodes. The serial of an update
+     * is the number of the last command in it.
+     */
     private long commands;
 
     private long lastQuery;
@@ -188,7 +194,7 @@ public final class DeletionRecord {
         inherited.add(deletion);
     }
 
-    /** Returns whether this node awaits the reply to a command of its own mfsmaster. */
+    /** Returns whether this node awaits a chunkserver's reply to a deletion command of this node's own mfsmaster. */
     public synchronized boolean awaitsReplies() {
         return serving && !evictable.isEmpty();
     }
@@ -273,7 +279,7 @@ public final class DeletionRecord {
         return entries.remove(deletion) != null;
     }
 
-    /** Records a node's periodic report of whether it keeps a record. Release 0.1.0 does not. */
+    /** Records a node's periodic report of whether it keeps a record of deletions. Release 0.1.0 does not. */
     public synchronized void reported(String node, boolean keepsRecord) {
         keepers.put(node, keepsRecord);
     }
@@ -358,7 +364,11 @@ public final class DeletionRecord {
         return idle ? IDLE_INTERVAL : RETRY;
     }
 
-    /** Sends what is due, and applies the timeouts. A candidate calls this after each {@link #advanceInterval}. */
+    /**
+     * Removes expired deletions from the record. On the leader, it also sends the updates and queries that are due to
+     * the other nodes, and releases the TCP segments whose deletion commands need not wait any longer. A candidate
+     * calls this after each {@link #advanceInterval}.
+     */
     public synchronized void advance(long now) {
         if (serving && !environment.isLeader()) {
             stopServing(now);
@@ -488,7 +498,10 @@ public final class DeletionRecord {
         }
     }
 
-    /** Returns whether {@link #inherited} is complete. */
+    /**
+     * Returns whether this leader has collected the deletion records of enough voters for {@link #inherited} to be
+     * complete.
+     */
     public synchronized boolean isCollected(long now) {
         List<String> voters = environment.peers().stream()
                 .filter(node -> environment.isVoter(node) && keepers.getOrDefault(node, true))

@@ -23,7 +23,11 @@ public final class DiskProbe {
     private final Path file;
     private CompletableFuture<Write> latest = CompletableFuture.completedFuture(Write.SUCCEEDED);
 
-    /** @param file the file to overwrite */
+    /**
+     * Creates a probe that tests the disk by writing to a file.
+     *
+     * @param file the file to overwrite
+     */
     public DiskProbe(Path file) {
         this.file = file;
     }

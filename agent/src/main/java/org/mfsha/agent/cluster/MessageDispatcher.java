@@ -79,7 +79,10 @@ public final class MessageDispatcher implements Consumer<Received> {
         electionListener = listener;
     }
 
-    /** Sets the receiver of the messages about deletions. Earlier ones are dropped, and their senders repeat them. */
+    /**
+     * Sets the receiver of the messages about deletions. Messages that arrive before this call are dropped, and their
+     * senders repeat them.
+     */
     public void setDeletionRecord(DeletionRecord record) {
         deletions = Optional.of(record);
     }

@@ -68,8 +68,8 @@ public final class PauseTracker {
     }
 
     /**
-     * Returns a problem if a failure has occurred to which the cluster does not react because it is paused. If
-     * mfsmaster itself has failed, the problem is an outage.
+     * Returns a problem if a failure has occurred to which the cluster does not react because of {@code mfsha pause}.
+     * If mfsmaster itself has failed, the problem is an outage.
      */
     public Optional<Problem> problem() {
         return mostAuthoritative().flatMap(notice -> {

@@ -3,11 +3,17 @@ package org.mfsha.agent.cluster;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Measures for how long acknowledged changes had no second copy. Uses no clock; times are nanoseconds. Thread-safe. */
+/**
+ * Measures for how long this leader has acknowledged changes without a synchronous standby. Uses no clock; times are
+ * nanoseconds. Thread-safe.
+ */
 public final class ProtectionCounter {
     /** What this node knows about the changes that are acknowledged now. */
     public enum State {
-        /** Another node leads, there is no leader, or the settings promise no second copy. */
+        /**
+         * Another node leads, there is no leader, or {@code mfsha pause} is in effect. This state also applies if
+         * {@code SYNCHRONOUS} is not {@code on}.
+         */
         NOT_APPLICABLE,
         PROTECTED,
         UNPROTECTED

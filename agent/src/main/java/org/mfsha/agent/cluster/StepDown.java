@@ -56,7 +56,7 @@ public final class StepDown {
     private final DiskProbe disk;
     private final StepDownPolicy policy = new StepDownPolicy(StepDownPolicy.DEFAULT_LIMITS);
 
-    /** The latest test of each node during the current hang. */
+    /** The latest test write to each node's disk during the current hang of mfsmaster, by node name. */
     private final Map<String, CompletableFuture<Write>> diskTests = new ConcurrentHashMap<>();
 
     private volatile long hangEpoch;
@@ -82,7 +82,7 @@ public final class StepDown {
         loadTime = time;
     }
 
-    /** Returns the time last passed to {@link #onLoaded}. */
+    /** Returns how long this node's mfsmaster took to load the metadata, as last passed to {@link #onLoaded}. */
     public Duration loadTime() {
         return loadTime;
     }
@@ -109,8 +109,8 @@ public final class StepDown {
     }
 
     /**
-     * Asks the policy like {@link #reportImpaired}, but starts no switchover. Returns why the leader should stay, or
-     * empty if the caller should now switch over itself.
+     * Asks the policy whether this leader should switch over for the given cause. Unlike {@link #reportImpaired}, it
+     * starts no switchover. Returns why the leader should stay, or empty if the caller should now switch over itself.
      */
     public Optional<String> refusal(Cause cause, Optional<NodeId> target, Duration lasted) throws OperationException {
         var possible = core.submit(new Event.SwitchoverDryRun(target));
@@ -126,7 +126,7 @@ public final class StepDown {
      * Reports that mfsmaster does not respond, and has it killed if the policy agrees. Blocks for up to a second.
      *
      * @return why mfsmaster is kept running, or empty if the hang was passed to the core. The core kills mfsmaster
-     *     unless the cluster is paused
+     *     unless {@code mfsha pause} is in effect
      */
     public Optional<String> reportHang(Event.MasterHangs hang, Duration lasted) {
         if (core.view().pause().isEmpty()) {
@@ -202,7 +202,10 @@ public final class StepDown {
         return node.equals(members.cluster().self().name());
     }
 
-    /** Forgets the tests of a hang that has ended, because their results say nothing about the next one. */
+    /**
+     * Reports to the core that mfsmaster responds again. Also forgets the disk tests of the hang that has ended,
+     * because their results do not apply to the next hang.
+     */
     public void reportResponsive(Event.MasterResponsive event) {
         forgetHang();
         events.post(event);

@@ -59,7 +59,10 @@ public final class ConfigValidator {
         this.directory = directory;
     }
 
-    /** Returns the {@link #warnings} for the operator's files. Needs root, but no agent and no DATA_PATH. */
+    /**
+     * Returns the {@link #warnings} that mfsmaster prints for the operator's MooseFS configuration files on this host.
+     * Needs root, but no agent and no DATA_PATH.
+     */
     public static List<String> warningsOfHost(MasterConfig master) throws IOException, InterruptedException {
         Path temporary = Files.createTempDirectory("mfsha-validation");
         try {

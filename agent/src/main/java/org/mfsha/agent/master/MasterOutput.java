@@ -63,7 +63,10 @@ final class MasterOutput {
      */
     private static final int MAX_FILE_BYTES = 512 << 10;
 
-    /** Longer than a message that quotes the longest changelog entry. */
+    /**
+     * The maximum number of bytes that are kept of one line of output. It is more than the length of a message that
+     * quotes the longest changelog entry.
+     */
     static final int MAX_LINE_BYTES = MAX_FILE_BYTES / 2;
 
     private boolean initialized;

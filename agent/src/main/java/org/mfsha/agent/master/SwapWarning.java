@@ -6,7 +6,10 @@ import java.util.Optional;
 
 /** Warns if so much of a standby's mfsmaster is in swap space that reading it back would prolong a takeover. */
 public final class SwapWarning {
-    /** A hard disk needs about two seconds to read this much back from swap space. */
+    /**
+     * The amount of swapped-out memory above which the operator is warned. A hard disk needs about two seconds to read
+     * this much back from swap space.
+     */
     private static final long MAX_SWAPPED_BYTES = 32L << 20;
 
     private SwapWarning() {}

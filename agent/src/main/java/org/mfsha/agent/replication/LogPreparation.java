@@ -146,7 +146,7 @@ final class LogPreparation {
 
     /**
      * Reports the lost entries of the replaced replicas in the background. That reads their whole checkpoint, which
-     * must not delay the second copy.
+     * must not delay this node in storing the leader's new entries.
      */
     void reportLosses() {
         lossReported = lossReported

@@ -69,7 +69,7 @@ final class RealSizeRefresher implements HotStandbyTask {
 
     /**
      * Returns whether the leader may be asked to save its metadata now. It may not during a recovery, which the fork
-     * for the save would prolong, or during a pause.
+     * for the save would prolong, or during {@code mfsha pause}.
      */
     private boolean maySave(Standby standby) {
         boolean recovering = standby.age().compareTo(RECOVERY_TIMEOUT) < 0

@@ -4,8 +4,9 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Limits how often outdated real sizes make the leader save its metadata and the standby reload it. Users can make
- * these sizes outdated at any rate. Times are nanoseconds of a monotonic clock. Not thread-safe.
+ * Limits how often the leader saves its metadata and the standby reloads it in order to correct the standby's real
+ * sizes. The real size of a file includes all its copies. Users can make these sizes outdated at any rate. Times are
+ * nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class ReloadLimit {
     /**

@@ -174,7 +174,8 @@ final class ReplicaBuilder {
     }
 
     /**
-     * Like {@link #fromLeader}, but does not load the replica.
+     * Downloads a new replica from the leader, and returns its log. Unlike {@link #fromLeader}, it does not load the
+     * replica.
      *
      * @param minVersion the version that the download must reach
      */

@@ -162,7 +162,7 @@ public final class ReplicaController
 
     /**
      * Executes {@code mfsha reinit}: starts to build a new replica from the leader. The present one stays in use until
-     * the new one is loaded, so neither the failover nor the second copy is at risk.
+     * the new one is loaded, so this node can still take over, and keeps storing the leader's changes.
      */
     public String reinit(boolean dryRun) throws OperationException {
         try {

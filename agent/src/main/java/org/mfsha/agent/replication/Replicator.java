@@ -27,7 +27,10 @@ final class Replicator {
     private Optional<ReplicationSession> session = Optional.empty();
     private Optional<CurrentLog> currentLog = Optional.empty();
 
-    /** Receives {@link ReplicationSession.Listener#onFailed}, on the session's thread. */
+    /**
+     * Receives the report that a replication session cannot continue, on the session's thread; see
+     * {@link ReplicationSession.Listener#onFailed}.
+     */
     interface FailureListener {
         /** Handles a failure. {@code isCurrent} tests, on the {@link ReplicaThread}, whether the session still runs. */
         void onFailed(BooleanSupplier isCurrent, String reason, boolean diverged);

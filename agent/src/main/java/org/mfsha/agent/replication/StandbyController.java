@@ -496,7 +496,8 @@ final class StandbyController {
 
     /**
      * Stops using a log whose mfsmaster has exited or whose files have failed, and builds a new replica. Files with a
-     * rejected entry remain the second copy: the entry can be skipped, and MooseFS 3 saves only on the hour.
+     * rejected entry are kept as this node's copy of the metadata: the entry can be skipped, and MooseFS 3 saves only
+     * on the hour.
      */
     void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
         if (shared.state.ifFollowing().equals(Optional.of(log)) && !closed) {
@@ -511,7 +512,7 @@ final class StandbyController {
 
     /**
      * Returns whether the standby's mfsmaster is too old for the leader's metadata. If so, an entry that it rejects
-     * does not show that the files are damaged, and they still count as the second copy.
+     * does not show that the files are damaged, and they still count as a valid copy of the leader's metadata.
      */
     private boolean isMasterTooOld() {
         return builder.runningTooOldReason(shared).isPresent();

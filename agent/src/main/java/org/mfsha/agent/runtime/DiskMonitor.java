@@ -31,7 +31,10 @@ final class DiskMonitor {
 
     private static final Logger LOG = System.getLogger(DiskMonitor.class.getName());
     private static final long TEST_INTERVAL_SECONDS = 15;
-    /** A write that takes longer is reported as hanging. On unreachable network storage, it may never complete. */
+    /**
+     * The time after which a write to the disk is reported as hanging. On unreachable network storage, a write may
+     * never complete.
+     */
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
 
     private static final long LOW_DISK_BYTES = 128L << 20;
@@ -39,7 +42,10 @@ final class DiskMonitor {
     /** The number of writes that are measured together, because a single slow write is normal on a busy host. */
     private static final int SAMPLES = 3;
 
-    /** A write that takes longer is repeated after one second to confirm the measurement. */
+    /**
+     * The duration above which a write counts as slow. A slow write is repeated after one second to confirm the
+     * measurement.
+     */
     private static final Duration SLOW_WRITE_THRESHOLD = Duration.ofMillis(100);
 
     private final Deque<Duration> writeTimes = new ArrayDeque<>();

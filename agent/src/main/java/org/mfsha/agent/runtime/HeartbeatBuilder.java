@@ -42,6 +42,8 @@ final class HeartbeatBuilder {
     private record SerializedTakeover(TakeoverRecord takeover, String line) {}
 
     /**
+     * Creates the builder of the status that this node reports in its heartbeats.
+     *
      * @param view the core's current view, updated by the core thread
      * @param self this node's name
      * @param ports the ports on which this node's mfsmaster listens when it serves

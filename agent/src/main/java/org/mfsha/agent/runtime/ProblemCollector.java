@@ -270,8 +270,8 @@ final class ProblemCollector {
     }
 
     /**
-     * Returns the condition under which the pause can be ended, as the end of a sentence. It includes starting the
-     * paused leader's agent if that is unreachable, because only that agent can end the pause.
+     * Returns the condition under which {@code mfsha pause} can be ended, as the end of a sentence. It includes
+     * starting the leader's agent if that is unreachable, because only that agent can end the pause.
      */
     private static String howToResume(PauseStatus pause, List<NodeStatus> nodes) {
         boolean reachable = nodes.stream().anyMatch(node -> node.name().equals(pause.leader()) && node.reachable());

@@ -132,7 +132,10 @@ final class StatusCollector {
                 leader.flatMap(this::recovery));
     }
 
-    /** Returns the rule for planned changes, applied to the current status. */
+    /**
+     * Returns a {@link RiskRule} for the current status. The rule predicts what the cluster would lose through a
+     * planned change, such as the restart of a node.
+     */
     RiskRule risks() {
         Status status = collect();
         return new RiskRule(
@@ -140,8 +143,9 @@ final class StatusCollector {
     }
 
     /**
-     * Returns that the cluster is dissolved, if any node reports this. The last heartbeats of unreachable nodes count
-     * too, because the other candidates may have left already.
+     * Returns the dissolution of the cluster by {@code mfsha leave --master} as the reason why there is no leader, if
+     * any node reports it. The last heartbeats of unreachable nodes count too, because the other candidates may have
+     * left already.
      */
     private Optional<NoLeader> dissolution(PeerStatus local) {
         Stream<PeerStatus> others = members.cluster().peers().stream()

@@ -45,8 +45,9 @@ final class ChunkserverWakeup {
     }
 
     /**
-     * Runs until all chunkservers are awake, or the latch is released. Failures are retried at growing intervals,
-     * because the network may return later than the nodes after a power failure.
+     * Connects to the absent chunkservers until each has accepted a connection or has connected to mfsmaster, or until
+     * the latch is released. Failures are retried at growing intervals, because the network may return later than the
+     * nodes after a power failure.
      */
     void runUntil(CountDownLatch closed) {
         try {
@@ -59,7 +60,10 @@ final class ChunkserverWakeup {
         }
     }
 
-    /** Tries all remaining chunkservers in parallel, for up to two seconds. Returns whether all are awake now. */
+    /**
+     * Connects to all chunkservers that are still absent, in parallel and for up to two seconds. Returns whether every
+     * chunkserver has now accepted a connection or has connected to mfsmaster.
+     */
     boolean wakeAbsent() throws InterruptedException {
         List<Chunkserver> servers;
         try {

@@ -37,7 +37,8 @@ final class ChunkserverWatch {
     }
 
     /**
-     * Updates {@link #problem}.
+     * Checks whether all chunkservers have been disconnected for longer than the grace period, and updates
+     * {@link #problem} accordingly.
      *
      * @param anyConnection whether the kernel lists a connection to the chunkserver port. If so, mfsmaster need not be
      *     asked for its list

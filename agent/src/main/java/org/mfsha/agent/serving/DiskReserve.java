@@ -49,6 +49,8 @@ final class DiskReserve {
     private volatile Optional<String> switchoverBlocker = Optional.empty();
 
     /**
+     * Creates the reserve for the given files. {@link #check} preallocates the space.
+     *
      * @param files supply the current path of each growing file; a file that has been renamed no longer grows
      * @param isIncomplete returns whether entries are missing from mfsmaster's changelog, for any reason
      * @param report requests a switchover because of the given problem, and returns why none has started. A failed

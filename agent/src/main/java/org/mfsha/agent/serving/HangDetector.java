@@ -31,6 +31,8 @@ final class HangDetector {
     private Duration cpuTime = Duration.ZERO;
 
     /**
+     * Creates a detector for the hangs of an mfsmaster that has just started to serve.
+     *
      * @param hangTimeout supplies how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
      * @param now the time at which mfsmaster started to serve; all times are nanoseconds on the same clock

@@ -54,6 +54,8 @@ final class HealthCheck implements AutoCloseable {
     }
 
     /**
+     * Creates the health check, and starts the thread that probes mfsmaster.
+     *
      * @param cpuTime supplies the total CPU time of the mfsmaster process
      * @param hangTimeout supplies how long mfsmaster may fail to reply while it uses no CPU time
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership

@@ -6,8 +6,8 @@ import org.mfsha.core.replica.SynchronousStandbys.Mode;
 
 /**
  * Decides whether mfsmaster's replies may be released after an error in synchronous replication. After such an error,
- * the agent does not know which changelog entries a reply depends on. In strict mode, the replies are held for as long
- * as the error lasts. In any other mode, synchronous replication ends. Thread-safe.
+ * the agent does not know which changelog entries a reply depends on. In strict mode, the replies are withheld from the
+ * clients for as long as the error lasts. In any other mode, synchronous replication ends. Thread-safe.
  */
 final class ReplyGate {
     private static final Duration LONG_WAIT = Duration.ofSeconds(3);
@@ -31,7 +31,10 @@ final class ReplyGate {
         mode = newMode;
     }
 
-    /** Records the result of a check, and returns whether it is a new failure. */
+    /**
+     * Records the error that a check of synchronous replication has found, or that it has found none. Returns whether
+     * this is a new failure.
+     */
     synchronized boolean onChecked(Optional<String> error) {
         boolean isNew = error.isPresent() && failure.isEmpty();
         failure = isStrict() ? error : failure.or(() -> error);

@@ -62,7 +62,10 @@ final class RetryUntilDone {
         }
     }
 
-    /** Like {@link #run(String, Attempt)}, but in the background and after a delay. */
+    /**
+     * Runs an operation in the background after a delay, and retries it until it succeeds, as
+     * {@link #run(String, Attempt)} does.
+     */
     void runAfter(Duration delay, String problem, Attempt attempt) {
         start(delay, ProblemId.LEADER_TASK_FAILED, problem, attempt);
     }

@@ -133,9 +133,9 @@ final class SyncController {
     }
 
     /**
-     * Returns when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}, or empty if no reply is held. If strict
-     * mode drops all replies because synchronous replication is not running, returns the time at which this object was
-     * created.
+     * Returns when the oldest of mfsmaster's replies that wait for the synchronous standbys was queued, on
+     * {@code CLOCK_BOOTTIME}, or empty if no reply is waiting. If strict mode drops all replies because synchronous
+     * replication is not running, returns the time at which this object was created.
      */
     Optional<Long> heldSinceNanos() {
         return syncReplication

@@ -166,7 +166,10 @@ final class SyncReplication implements AutoCloseable {
         return standbys.isDisabled();
     }
 
-    /** Returns when the oldest reply in the queue has arrived, if there is one. */
+    /**
+     * Returns when the oldest of mfsmaster's replies that wait for the synchronous standbys was queued, or empty if no
+     * reply is waiting.
+     */
     Optional<Long> heldSinceNanos() {
         return replyQueue.heldSinceNanos();
     }

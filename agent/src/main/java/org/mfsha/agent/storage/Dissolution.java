@@ -13,7 +13,9 @@ import org.mfsha.moosefs.files.DurableFile;
  * over, and then records its own epoch. Thread-safe. Only one process may modify each of the two records.
  */
 public final class Dissolution {
-    /** The start of the {@link #blocker}. */
+    /**
+     * The text at the start of the {@link #blocker} message, which explains why this node must not become the leader.
+     */
     public static final String REASON = "the cluster was dissolved";
 
     private final Path dissolvedFile;
@@ -68,12 +70,18 @@ public final class Dissolution {
         DurableFile.write(lastLeaderFile, List.of(Long.toString(epoch)));
     }
 
-    /** Undoes {@link #recordLastLeader}. Call this before any step that lets another node take over again. */
+    /**
+     * Deletes the record of {@link #recordLastLeader} that no other node can take over from this one. Call this before
+     * any step that lets another node take over again.
+     */
     public void forgetLastLeader() throws IOException {
         delete(lastLeaderFile);
     }
 
-    /** Returns the epoch that was passed to {@link #recordLastLeader}. Reads the file, which a command writes. */
+    /**
+     * Returns the epoch in which this node, as the leader, has kept all other nodes from taking over; empty if
+     * {@link #recordLastLeader} has recorded none. It reads the file at each call, because a command writes that file.
+     */
     public Optional<Long> lastLeaderEpoch() throws IOException {
         try {
             return DurableFile.read(lastLeaderFile).map(lines -> Long.valueOf(String.join(" ", lines)));

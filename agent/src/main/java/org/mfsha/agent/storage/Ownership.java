@@ -121,8 +121,8 @@ public record Ownership(UserPrincipal user, GroupPrincipal group, UserPrincipal 
     }
 
     /**
-     * Applies {@link #apply} to a directory and its entries. The directory comes last. Once mfsmaster's user owns it,
-     * that user could replace an entry with a link to another file.
+     * Changes the owner of a directory and its entries to mfsmaster's user and group. The directory comes last. Once
+     * mfsmaster's user owns it, that user could replace an entry with a link to another file.
      */
     public void applyWithEntries(Path directory) throws IOException {
         for (Path entry : Directories.list(directory)) {

@@ -24,7 +24,10 @@ public final class ProtectedPaths {
     private static final int GROUP_WRITE = 020;
     private static final int OTHERS_WRITE = 002;
 
-    /** The kernel's limit (path_resolution(7)). */
+    /**
+     * The maximum number of symbolic links that are followed in one path. It equals the kernel's limit
+     * (path_resolution(7)).
+     */
     private static final int MAX_LINKS = 40;
 
     private static final FileAttribute<?> MODE =

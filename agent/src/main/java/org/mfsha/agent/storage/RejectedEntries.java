@@ -74,8 +74,8 @@ public final class RejectedEntries {
     }
 
     /**
-     * Returns the {@link #blocking} entry. If there is none but {@link #isUnresolved} is true, waits up to the timeout
-     * for the standby to reject another entry.
+     * Returns the rejected changelog entry that is {@link #blocking} the standby. If there is none but
+     * {@link #isUnresolved} is true, waits up to the timeout for the standby to reject another entry.
      */
     public synchronized Optional<RejectedEntry> awaitBlocking(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();

@@ -15,7 +15,10 @@ import org.mfsha.core.NodeId;
  * @param since the time at which the node could first have taken over, and empty until then
  */
 public record ColdStart(long waitNanos, OptionalLong since) {
-    /** The state of a node that has not lost entries, or that has had contact with a leader since. */
+    /**
+     * Represents no wait for other candidates. It applies to a node that has not lost entries in a crash or power
+     * failure, or that has had contact with a leader since then.
+     */
     public static final ColdStart NONE = new ColdStart(0);
 
     /** Creates a wait that has not begun. */
@@ -23,7 +26,10 @@ public record ColdStart(long waitNanos, OptionalLong since) {
         this(waitNanos, OptionalLong.empty());
     }
 
-    /** Begins the wait, unless it has already begun. */
+    /**
+     * Returns a copy whose wait for other candidates begins now, or this instance if the wait has already begun or its
+     * duration is 0.
+     */
     public ColdStart beginningAt(long now) {
         return waitNanos == 0 || since.isPresent() ? this : new ColdStart(waitNanos, OptionalLong.of(now));
     }

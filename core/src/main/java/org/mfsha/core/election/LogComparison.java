@@ -173,8 +173,9 @@ public final class LogComparison {
     }
 
     /**
-     * Returns the advice for the operator, which names the in-sync nodes to bring back. Nodes that have voted are left
-     * out, because their replies show that they do not have the missing entries.
+     * Returns the advice for the operator when this node lacks entries: the names of the in-sync nodes to bring back,
+     * or a statement that no node has these entries. Nodes that have voted are left out, because their replies show
+     * that they do not have the missing entries.
      */
     private String remedy(InSyncSet inSync) {
         List<String> absent = inSync.nodes().stream()

@@ -29,7 +29,10 @@ public final class ReplicaCoordinator {
         USABLE,
         /** The leader cannot provide the entries that follow the last one in the files. */
         OUTDATED,
-        /** The files could not be loaded or written, so they do not count as a second copy of the metadata. */
+        /**
+         * The local files could not be loaded or written. The node does not store the leader's entries until mfsmaster
+         * has loaded a replica.
+         */
         SUSPECT
     }
 
@@ -37,8 +40,8 @@ public final class ReplicaCoordinator {
     private Optional<Step.Source> preparing = Optional.empty();
 
     /**
-     * Whether a download from the leader has not been loaded yet. No further download starts meanwhile, so that
-     * unloaded downloads cannot fill the disk.
+     * Whether this node has downloaded the leader's metadata, and mfsmaster has not loaded it yet. No further download
+     * starts meanwhile, so that unloaded downloads cannot fill the disk.
      */
     private boolean downloaded;
 
@@ -65,9 +68,9 @@ public final class ReplicaCoordinator {
     }
 
     /**
-     * Records that a build has failed although its files are intact: another process has killed mfsmaster, mfsmaster is
-     * too old, or it has rejected an entry that the operator could skip. Unlike after {@link #onBuildFailed}, the local
-     * files still count as a second copy of the metadata.
+     * Records that building the replica has failed although its files are intact: another process has killed mfsmaster,
+     * mfsmaster is too old, or it has rejected an entry that the operator could skip. Unlike after
+     * {@link #onBuildFailed}, the node may still store the leader's entries in the local files.
      */
     public void onBuildKilled() {
         preferLocalFiles = !preferLocalFiles;
@@ -79,7 +82,8 @@ public final class ReplicaCoordinator {
      * Records that the standby has exited or could not continue. The cause is probably in its files, so the next
      * replica is built from the leader.
      *
-     * @param filesFailed whether the files no longer count as a second copy, for example after a failure of the disk
+     * @param filesFailed whether the local files can no longer be trusted to store the leader's entries, for example
+     *     after a failure of the disk
      */
     public void onStandbyFailed(boolean filesFailed) {
         condition = filesFailed ? FileCondition.SUSPECT : condition;
@@ -87,7 +91,10 @@ public final class ReplicaCoordinator {
         awaitedLeader = Optional.empty();
     }
 
-    /** Records that a rejected entry is skipped from now on, so that the earlier failures delay no further build. */
+    /**
+     * Records that a changelog entry that mfsmaster has rejected is skipped from now on. This resets the time for which
+     * the next build of the replica waits for the leader, which the failed builds had increased.
+     */
     public void onEntrySkipped() {
         leaderTimeoutNanos = INITIAL_LEADER_TIMEOUT_NANOS;
     }

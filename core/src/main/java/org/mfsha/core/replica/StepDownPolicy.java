@@ -46,7 +46,7 @@ public final class StepDownPolicy {
     private final Set<Cause> hadSuccessor = EnumSet.noneOf(Cause.class);
     private boolean couldBeReplaced;
 
-    /** The length of the current hang at its latest report. */
+    /** How long mfsmaster had been hanging when the current hang was last reported, in nanoseconds. */
     private long reportedNanos;
 
     /** The part of the current hang during which the storage was stalled. */
@@ -80,9 +80,12 @@ public final class StepDownPolicy {
         FAILBACK
     }
 
-    /** The result of a report. */
+    /** What the leader must do after a monitor has reported a hang of mfsmaster or a reason to switch over. */
     public sealed interface Decision {
-        /** The leader keeps its role. The reason completes a message for the operator. */
+        /**
+         * The leader keeps its role. The reason is a clause for the operator that explains why the leader does not step
+         * down now. It may be empty.
+         */
         record Stay(String reason) implements Decision {}
 
         /** The leader switches over. */
@@ -118,7 +121,8 @@ public final class StepDownPolicy {
      */
     public record Successors(boolean hotStandby, boolean quorum, boolean stalled) {
         /**
-         * Evaluates the test writes.
+         * Determines from a test write to each voter's disk whether a standby could replace the hanging mfsmaster,
+         * whether an election could succeed, and whether the nodes' storage is stalled.
          *
          * @param voters all voters, including the leader and those that are unreachable
          * @param external whether an external failover manager elects the leader, which needs no quorum

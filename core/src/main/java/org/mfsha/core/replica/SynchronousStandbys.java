@@ -65,7 +65,7 @@ public final class SynchronousStandbys {
      *
      * @param version the version of the first entry that the standby does not have
      * @param keptUpAt the last time at which the standby had all entries that the leader had at the previous update
-     * @param hasKeptUp whether that has ever been the case
+     * @param hasKeptUp whether the standby has ever had all entries that the leader had at the previous update
      */
     private record Standby(long version, long keptUpAt, boolean hasKeptUp) {}
 
@@ -239,7 +239,7 @@ public final class SynchronousStandbys {
     /**
      * Returns whether a standby has been behind for longer than its timeout. A standby that has stalled recently gets a
      * shorter timeout, so that clients hardly notice its next stall. Excluding it for a long time instead would leave
-     * new changes without a second copy.
+     * new changes on the leader only.
      */
     private boolean isLate(NodeId standby, long now) {
         int halvings =
@@ -264,7 +264,7 @@ public final class SynchronousStandbys {
                 : standby + " has not acknowledged entries for " + (now - state.keptUpAt()) / 1_000_000 + " ms";
     }
 
-    /** Returns why standbys were removed most recently. */
+    /** Returns a text that describes why synchronous standbys were removed in the most recent removal. */
     public String removalCause() {
         return removalCause;
     }

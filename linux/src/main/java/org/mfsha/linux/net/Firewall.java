@@ -58,8 +58,9 @@ public final class Firewall implements AutoCloseable {
     private static final Map<Integer, Integer> CHUNK_CREATION_COMMANDS = Map.of(110, 20, 130, 32, 170, 36);
 
     /**
-     * The lengths in bytes, by type, of further frequent messages that are not deletions: ANTOAN_NOP,
-     * MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list, MATOCS_SET_VERSION and MATOCS_TRUNCATE.
+     * The lengths in bytes, by type, of frequent messages from mfsmaster that neither create nor delete a chunk, and
+     * that bypass the queue for deletions: ANTOAN_NOP, MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list,
+     * MATOCS_SET_VERSION and MATOCS_TRUNCATE.
      */
     private static final Map<Integer, Integer> OTHER_FREQUENT_COMMANDS = Map.of(0, 8, 99, 16, 104, 9, 140, 24, 160, 28);
 
@@ -544,7 +545,10 @@ public final class Firewall implements AutoCloseable {
         text.append('\n');
     }
 
-    /** Returns the rules that accept the segments which consist only of messages of one type. */
+    /**
+     * Returns the nftables rules that let a TCP segment bypass the queue if it consists only of MooseFS messages of the
+     * given type and length.
+     */
     private static List<String> exemptions(int headerWords, int type, int length) {
         List<String> rules = new ArrayList<>();
         String types = "";

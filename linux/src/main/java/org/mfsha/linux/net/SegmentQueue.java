@@ -37,10 +37,10 @@ public final class SegmentQueue implements AutoCloseable {
     /** Covers the longest IP and TCP headers, and 80 bytes of payload. */
     static final int HEAD_BYTES = 200;
 
-    /** Covers any IPv4 packet. */
+    /** The number of bytes to copy from each queued packet in order to receive any IPv4 packet completely. */
     static final int ALL_BYTES = 0xffff;
 
-    /** The room for netlink's headers and attributes. */
+    /** The bytes that the receive buffer reserves for netlink's headers and attributes, in addition to the packet. */
     private static final int OVERHEAD_BYTES = 1024;
 
     /** Keeps a write within the socket's send buffer. */

@@ -57,7 +57,7 @@ public final class TcpConnections {
     /** The offset of idiag_rqueue, which idiag_wqueue follows. For a listener, they are its backlog and the limit. */
     private static final int QUEUE_OFFSET = 72;
 
-    /** The offset of idiag_inode. */
+    /** The offset in bytes of idiag_inode, the socket's inode number, in a reply of sock_diag(7). */
     private static final int INODE_OFFSET = 84;
 
     private static final int REQUEST_BYTES = 16 + 56;
@@ -95,7 +95,10 @@ public final class TcpConnections {
         return found;
     }
 
-    /** Passes on a struct inet_diag_msg, after its struct nlmsghdr, for each TCP socket in one state. */
+    /**
+     * Lists the TCP sockets of one address family that are in the given state. For each socket, the handler receives a
+     * struct nlmsghdr followed by a struct inet_diag_msg.
+     */
     private static void dump(Netlink kernel, byte family, byte state, Netlink.ReplyHandler handler) throws IOException {
         kernel.dump(
                 Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)

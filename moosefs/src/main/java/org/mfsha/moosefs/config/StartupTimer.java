@@ -40,7 +40,7 @@ public enum StartupTimer {
         return key;
     }
 
-    /** Returns the value that replaces the operator's. */
+    /** Returns the value that this setting has after a takeover, instead of the one in the operator's configuration. */
     public String override(MasterConfigFile configured) {
         return switch (this) {
             case INODE_REUSE -> InodeReuseDelay.doubled(configured);
@@ -49,7 +49,7 @@ public enum StartupTimer {
         };
     }
 
-    /** Returns the time from the takeover until the operator's value applies. */
+    /** Returns for how long after a takeover this setting is overridden, before the operator's value applies again. */
     public Duration duration(MasterConfigFile configured) {
         return switch (this) {
             case INODE_REUSE -> InodeReuseDelay.of(configured);

@@ -39,6 +39,8 @@ public final class ChangelogEntry {
     private final Optional<ChangelogOperation> operation;
 
     /**
+     * Creates an entry from its version and its unparsed text.
+     *
      * @param version the metadata version to which the entry applies; at least 1
      * @param text everything after {@code ": "}, without the line terminator
      * @throws IllegalArgumentException if the version is invalid, or the text does not fit on one changelog line
@@ -183,7 +185,10 @@ public final class ChangelogEntry {
         return seconds <= MAX_SECONDS ? OptionalLong.of(seconds) : OptionalLong.empty();
     }
 
-    /** Returns the name even of an unrecognized operation; empty if the text has no name before a parenthesis. */
+    /**
+     * Returns the name of the entry's operation, even if mfsha does not recognize it. Returns empty if the text has no
+     * name before a parenthesis.
+     */
     public Optional<String> operationName() {
         int start = text.indexOf('|') + 1;
         int end = nameEnd(text, start);

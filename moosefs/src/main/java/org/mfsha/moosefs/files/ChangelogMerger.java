@@ -18,7 +18,7 @@ final class ChangelogMerger implements AutoCloseable {
             Comparator.comparingLong(cursor -> cursor.entry().version()));
     private final List<ChangelogReader> readers = new ArrayList<>();
 
-    /** The readers that contain the latest entry. */
+    /** The readers of the files that contain the entry which was merged last. */
     private final List<ChangelogReader> current = new ArrayList<>();
 
     private long nextVersion;
@@ -113,7 +113,10 @@ final class ChangelogMerger implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the error of a line that was skipped so far, and that an interrupted write does not explain. */
+    /**
+     * Returns the parse error of a malformed line that has been skipped in any of the files, or empty if there is none.
+     * Lines that an interrupted write may have left do not count.
+     */
     Optional<MetadataException> malformedLine() {
         return readers.stream()
                 .flatMap(reader -> reader.malformedLine().stream())

@@ -90,15 +90,15 @@ public enum ChangelogOperation {
     /** The effect on chunks, their ids and locks, and the lengths of files (chunks.c, filesystem.c). */
     public enum OnChunks {
         /**
-         * The operation has none of the other effects. It may still change the flags of a chunk, or delete a closed
-         * file.
+         * The operation has none of the other effects in this enum. It may still change the flags of a chunk, or delete
+         * a closed file.
          */
         NONE,
         /** {@code (inode,index,sends a command,...):chunk} locks a chunk, which may be new, for a write. */
         WRITE,
         /** {@code (inode,index):chunk} locks a chunk, which may be new, for a truncation. */
         TRUNCATE,
-        /** {@code (chunk)} releases the lock. */
+        /** {@code (chunk)} releases the lock of a chunk. */
         UNLOCK,
         /** {@code (inode,index,previous chunk,chunk)} undoes a failed write or truncation, and releases its lock. */
         ROLL_BACK,
@@ -159,11 +159,11 @@ public enum ChangelogOperation {
         ADD,
         /** {@code (session,exports checksum,root,...,address,mount point)} updates a connected session. */
         CHANGE,
-        /** {@code (session)} */
+        /** {@code (session)} marks a session as connected. */
         CONNECT,
-        /** {@code (session)} */
+        /** {@code (session)} marks a session as disconnected. */
         DISCONNECT,
-        /** {@code (session)} */
+        /** {@code (session)} deletes a session. */
         DELETE,
         /** {@code ():session} uses up an id without creating a session. */
         SKIP_ID
@@ -172,15 +172,17 @@ public enum ChangelogOperation {
     /** The effect on the open files of sessions, and on their file locks (openfiles.c, flocklocks.c, posixlocks.c). */
     public enum OnOpenFiles {
         NONE,
-        /** {@code (session,inode)} */
+        /** {@code (session,inode)} records that the session has the file open. */
         OPEN,
-        /** {@code (session,inode)} also releases the session's locks on the file. */
+        /** {@code (session,inode)} closes the file for the session, and releases the session's locks on it. */
         CLOSE,
         /** {@code (session)} closes all files of the session. */
         CLOSE_ALL,
-        /** {@code (inode,session,owner,command)} */
+        /** {@code (inode,session,owner,command)} acquires or releases a flock on a whole file. */
         FLOCK,
-        /** {@code (inode,session,owner,command,start,end,pid)} */
+        /**
+         * {@code (inode,session,owner,command,start,end,pid)} acquires or releases a POSIX lock on a range of a file.
+         */
         POSIX_LOCK
     }
 
@@ -190,9 +192,9 @@ public enum ChangelogOperation {
         NONE,
         /** {@code (name,is new,...):class} creates or changes a storage class. */
         SET_CLASS,
-        /** {@code (...):source class,new class} */
+        /** {@code (...):source class,new class} creates a storage class as a copy of another one. */
         COPY_CLASS,
-        /** {@code (inode,exceeded,flags,...)} */
+        /** {@code (inode,exceeded,flags,...)} sets or removes the quota of a directory. */
         SET_QUOTA,
         /** {@code (inode,user,command)} moves files into or out of the archive. */
         SET_ARCHIVE,
@@ -228,7 +230,10 @@ public enum ChangelogOperation {
         this.onSizes = onSizes;
     }
 
-    /** Looks up the name from {@code start} to before {@code end}, which must not be empty. Allocates nothing. */
+    /**
+     * Returns the operation whose name is the part of the text from {@code start} to before {@code end}, or empty if
+     * there is none. That part must not be empty. Allocates nothing.
+     */
     static Optional<ChangelogOperation> named(String text, int start, int end) {
         for (ChangelogOperation known : BY_NAME[bucket(text, start, end)]) {
             if (known.name().length() == end - start && text.startsWith(known.name(), start)) {

@@ -24,7 +24,10 @@ public final class ChangelogReader implements AutoCloseable {
     private static final int BUFFER_BYTES = 128 * 1024;
     private static final int MAX_LINE_BYTES = ChangelogEntry.MAX_TEXT_CHARS + 40;
 
-    /** More digits could overflow a long. */
+    /**
+     * The maximum number of digits of a version that is read without parsing the whole line. More digits could overflow
+     * a long.
+     */
     private static final int MAX_VERSION_DIGITS = 18;
 
     /**
@@ -253,7 +256,10 @@ public final class ChangelogReader implements AutoCloseable {
         return hasPartialLine;
     }
 
-    /** Returns the error of the first skipped line that an interrupted write does not explain. */
+    /**
+     * Returns the parse error of the first malformed line that was skipped, or empty if there is none. Lines that an
+     * interrupted write may have left do not count.
+     */
     Optional<MetadataException> malformedLine() {
         return malformedLine;
     }

@@ -49,7 +49,10 @@ public final class DurableFile {
     private static final String NOT_REGULAR =
             ": not a regular file (for example, a FIFO); mfsha did not create it, remove it";
 
-    /** The largest file is the MooseFS configuration. The limits keep a planted file from exhausting the heap. */
+    /**
+     * The maximum size of a file that {@link #read} accepts. The largest such file is the MooseFS configuration. This
+     * limit and {@link #MAX_LINES} keep a planted file from exhausting the heap.
+     */
     private static final int MAX_BYTES = 8 << 20;
 
     private static final int MAX_LINES = 200_000;

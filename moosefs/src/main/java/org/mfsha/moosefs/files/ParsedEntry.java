@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 public final class ParsedEntry {
     private static final int USUAL_MAX_ARGUMENTS = 9;
 
-    /** A number with this many digits cannot overflow. */
+    /** The number of decimal digits that can be parsed into a long without a check for overflow. */
     private static final int SAFE_DIGITS = 18;
 
     private final ChangelogEntry entry;
@@ -166,7 +166,10 @@ public final class ParsedEntry {
         throw parseError(entry, "has no closing parenthesis after its arguments");
     }
 
-    /** Returns the position of the result, which is the length of the text if there is none. */
+    /**
+     * Returns the position in the entry's text at which the result after the colon starts, or the length of the text if
+     * the entry has no result.
+     */
     private static int resultStart(ChangelogEntry entry, int[] delimiters) throws MetadataException {
         String text = entry.text();
         int rest = delimiters.length == 1 ? delimiters[0] + "()".length() : delimiters[delimiters.length - 1] + 1;

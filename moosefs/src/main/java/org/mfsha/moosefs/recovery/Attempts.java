@@ -12,17 +12,24 @@ final class Attempts {
     static final long MIN_INTERVAL = Duration.ofMillis(10).toNanos();
     static final long MAX_INTERVAL = Duration.ofMillis(160).toNanos();
 
-    /** A chunk that is registered first follows the packet that its chunkserver has already sent. */
+    /**
+     * How many of the chunkservers' turns in {@link RegistrationPacer} a refused request waits before its retry. The
+     * master asks a chunkserver to register the request's chunk first, but that registration arrives only after the
+     * packet that the chunkserver has already sent.
+     */
     private static final int REGISTER_FIRST_TURNS = 2;
 
-    /** A chunk that has not arrived after this time is not being registered first. */
+    /**
+     * How long a request may be refused before the proxy assumes that only the end of registration can help it. If its
+     * chunk is still missing after this time, the chunkservers are not registering that chunk ahead of the others.
+     */
     private static final long REGISTER_FIRST_TIMEOUT = Duration.ofSeconds(1).toNanos();
 
     /**
      * The premature replies that the request has received since a chunkserver last connected.
      *
-     * @param retryTurn the first turn of {@link RegistrationPacer} in which a retry can succeed; used only while
-     *     registration is paced
+     * @param retryTurn the number of the chunkservers' first turn to send registration packets
+     *     ({@link RegistrationPacer}) in which a retry can succeed; used only while registration is paced
      * @param awaitsRegistration whether the request must wait for the end of registration. The master has asked the
      *     chunkservers to register its chunk first, but that did not help, for example because a copy is lost
      */

@@ -92,7 +92,10 @@ final class BufferedWrites {
         return asleepUntil.containsKey(inode);
     }
 
-    /** Stops waiting for retried writes to the files for which the new master knows all reserved append offsets. */
+    /**
+     * Stops delaying appends until a write that failed before the takeover is retried. This applies to the files for
+     * which the new master knows all reserved append offsets.
+     */
     void reservationsKnown(LongPredicate isKnown) {
         asleepUntil.keySet().removeIf(isKnown::test);
     }
@@ -130,7 +133,10 @@ final class BufferedWrites {
         });
     }
 
-    /** Records that the master has refused the request, or that the write has failed, and that the client retries. */
+    /**
+     * Records that the master has refused the session's write request for this chunk, or that the write has failed. The
+     * write stays tracked, because the client will retry it.
+     */
     void refused(long session, Slot slot, long now) {
         find(session, slot).ifPresent(write -> {
             write.lockedNanos =

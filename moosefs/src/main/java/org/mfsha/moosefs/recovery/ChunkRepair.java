@@ -50,18 +50,27 @@ final class ChunkRepair {
      */
     static final long QUERY_LIFETIME = Duration.ofMillis(500).toNanos();
 
-    /** mfsmaster returns this status only while all chunkservers are registered (chunks.c, csdb_have_all_servers). */
+    /**
+     * The status CHUNKLOST, which means that a chunk has no valid copy. mfsmaster returns it only while all
+     * chunkservers are registered (chunks.c, csdb_have_all_servers).
+     */
     private static final int CHUNK_LOST = 8;
 
     /** ANTOAN_GET_VERSION. The reply is {@code id:32 major:16 ...}. */
     private static final int GET_VERSION = 10;
 
-    /** The reply to a CHECK of a chunk is {@code id:32 chunk:64 version:32}, then {@code ip:32 port:16 state:8}s. */
+    /**
+     * The offset in bytes of the list of copies in the reply to a CHECK of a chunk. The reply is
+     * {@code id:32 chunk:64 version:32}, followed by {@code ip:32 port:16 state:8} for each copy.
+     */
     private static final int COPIES_OFFSET = 16;
 
     private static final int COPY_BYTES = 7;
 
-    /** CHECK_WRONGVERSION and CHECK_WV_AND_MFR (MFSCommunication.h). */
+    /**
+     * The states with which a reply to CHECK marks a copy that has the wrong version: CHECK_WRONGVERSION and
+     * CHECK_WV_AND_MFR (MFSCommunication.h).
+     */
     private static final Set<Integer> WRONG_VERSION = Set.of(2, 3);
 
     /**
@@ -75,11 +84,14 @@ final class ChunkRepair {
         CHUNK,
         OTHER_EMPTY_CHUNK,
         REPAIR,
-        /** The takeover is not the cause, so the next reply to the request is final. */
+        /**
+         * The chunk's lack of a valid copy was not caused by the takeover, or cannot be repaired. The master's next
+         * reply to the request is passed to the client.
+         */
         RULED_OUT
     }
 
-    /** The findings of one series of queries. */
+    /** What the proxy has learned from the master about the chunk and the file of one refused request. */
     private static final class Diagnosis {
         final Deque<Slot> unchecked = new ArrayDeque<>();
         Step step = Step.NONE;
@@ -133,7 +145,11 @@ final class ChunkRepair {
         }
     }
 
-    /** Handles a premature reply, and returns whether the queries have started. They start only after registration. */
+    /**
+     * Handles a reply that refuses a request because its chunk has no valid copy. If the chunk was written shortly
+     * before the takeover, and registration has finished, starts to query the master about the chunk. Returns whether
+     * it has sent the first query.
+     */
     boolean starts(Request request, Packet reply, long now) {
         if (request.slot.filter(recentlyWritten::contains).isEmpty()) {
             return false;
@@ -151,13 +167,19 @@ final class ChunkRepair {
         return true;
     }
 
-    /** Returns whether the next reply with the request's id must be passed to {@link #onReply}. */
+    /**
+     * Returns whether a query about the request's chunk is in flight. If so, the next reply with the request's id must
+     * be passed to {@link #onReply}.
+     */
     boolean isQuerying(Request request) {
         Diagnosis diagnosis = refused.get(request);
         return diagnosis != null && diagnosis.step != Step.NONE && diagnosis.step != Step.RULED_OUT;
     }
 
-    /** Handles the reply to a query. If no further query is in flight afterwards, the caller retries the request. */
+    /**
+     * Handles the master's reply to a query about the request's chunk, and sends the next query or a REPAIR if one is
+     * needed. If no further query is in flight afterwards, the caller retries the request.
+     */
     void onReply(Request request, Packet reply, long now) {
         Diagnosis diagnosis = requireNonNull(refused.get(request));
         Step answered = diagnosis.step;
@@ -244,7 +266,10 @@ final class ChunkRepair {
         }
     }
 
-    /** As uid and gid 0. If the export denies this, or the chunk is still locked, nothing changes. */
+    /**
+     * Sends a REPAIR for the request's file to the master, as uid and gid 0. If the export denies this, or the chunk is
+     * still locked, nothing changes.
+     */
     private void repair(Request request, boolean withEraseFlag) {
         long inode = request.slot.orElseThrow().inode();
         Packet repair = query(request, Messages.REPAIR, inode, 0, 0);
@@ -290,7 +315,10 @@ final class ChunkRepair {
         refused.keySet().removeIf(request -> !request.isInFlight() && request.slot.equals(Optional.of(slot)));
     }
 
-    /** Returns whether no request depends on this class. After the handover, such a request would fail. */
+    /**
+     * Returns whether no refused request is waiting for a valid copy of its chunk. A request that is still waiting
+     * would fail after the handover.
+     */
     boolean isEmpty() {
         return refused.isEmpty();
     }

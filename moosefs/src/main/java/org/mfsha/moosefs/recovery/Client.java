@@ -202,7 +202,7 @@ public final class Client {
      *
      * @param isReadOnly tests whether a session is read-only. It is needed because the reply to a reconnection does not
      *     contain the session's flags
-     * @return whether it confirms that an existing session has reconnected
+     * @return whether the message confirms that an existing session has reconnected
      */
     boolean unregisteredReply(Packet reply, LongPredicate isReadOnly) {
         awaitsReply &= reply.type() == Packet.NOP;

@@ -84,7 +84,7 @@ public final class DeletionCheck {
 
     /**
      * Records that all awaited chunkservers have registered. Only a list of chunkservers that is requested after this
-     * time is complete enough to show which of them may have received a deletion.
+     * time is complete enough to show which of them may have received a deletion command from the previous master.
      */
     public void registrationFinished(long now) {
         if (registeredAt.isEmpty()) {
@@ -108,8 +108,8 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns the chunkservers that may have received a command. A chunkserver can register with another address than
-     * the one from which it connects (CSSERV_LISTEN_HOST, REMAP_BITS), and a host can have several.
+     * Returns the chunkservers that may have received this deletion command. A chunkserver can register with another
+     * address than the one from which it connects (CSSERV_LISTEN_HOST, REMAP_BITS), and a host can have several.
      */
     private List<Chunkserver> receivers(Deletion deletion) {
         return serversBySource.computeIfAbsent(
@@ -123,9 +123,9 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns the possible receivers if no chunkserver has registered with the source address of the command. That is
-     * every chunkserver until the source has reconnected and appears in the list. Afterwards, it is only those on hosts
-     * with a connected chunkserver.
+     * Returns the chunkservers that may have received a deletion command on a connection from the given address, if no
+     * chunkserver has registered with that address. That is every chunkserver until the source has reconnected and
+     * appears in the list. Afterwards, it is only those on hosts with a connected chunkserver.
      */
     private List<Chunkserver> receiversWithOtherAddress(String source) {
         if (!sources.contains(source) || !everyConnectionIsListed) {
@@ -268,7 +268,10 @@ public final class DeletionCheck {
                 .findFirst();
     }
 
-    /** Names the connected chunkservers that have not been verified within the timeout. */
+    /**
+     * Returns a warning for the operator that names the connected chunkservers which have not confirmed the previous
+     * master's deletions within the timeout. Returns empty if there are none.
+     */
     public Optional<String> problem(Collection<Deletion> inherited, long now) {
         Set<String> endpoints = inherited.stream()
                 .filter(deletion -> age(deletion, now) >= timeout)

@@ -67,8 +67,9 @@ public final class DeletionScanner {
     }
 
     /**
-     * Returns the deletions that a segment from a chunkserver reports as finished. After any other status, such as a
-     * timeout, an earlier command for the same copy may still be running.
+     * Returns the deletions that a segment from a chunkserver reports as finished. Only replies with the status OK or
+     * NOCHUNK count. After any other status, such as a timeout, an earlier command for the same copy may still be
+     * running.
      */
     public static List<Deletion> finished(long connection, ByteBuffer payload) {
         List<Deletion> found = new ArrayList<>();

@@ -141,9 +141,9 @@ final class InheritedLocks {
     }
 
     /**
-     * Returns whether the file and chunk index of every inherited lock are known. If not, requests for such a chunk
-     * wait in the master. The proxy must then not make a WRITE_CHUNK_END wait for requests in flight, because they may
-     * be waiting for it.
+     * Returns whether the file and chunk index of every inherited lock are known. If not, requests for a locked chunk
+     * whose position is unknown wait in the master. The proxy must then not make a WRITE_CHUNK_END wait for requests in
+     * flight, because they may be waiting for it.
      */
     boolean areAllLocated() {
         return byChunk.values().stream().allMatch(lock -> lock.write.isLocated());
@@ -218,7 +218,7 @@ final class InheritedLocks {
      * the owner of an inherited lock has ended its write.
      *
      * <p>The request may also be a resent one that the previous master had already executed. It has then released the
-     * lock of the next writer, and the proxy keeps waiting for that writer.
+     * lock of the next writer, and the proxy continues to wait for that writer to end its write.
      */
     void ended(Request end) {
         long chunkId = Messages.endedChunk(end.packet);
@@ -366,7 +366,10 @@ final class InheritedLocks {
                         .orElse(0);
     }
 
-    /** Returns whether a write to the file may still be in progress although it is no longer awaited. */
+    /**
+     * Returns whether the proxy has stopped waiting for the owner of an inherited lock in this file, although that
+     * owner may still be writing.
+     */
     boolean hasTimedOut(long inode, long now) {
         return timedOut.stream().anyMatch(lock -> lock.write.mayAffect(inode) && now - lock.writeAbortedAt < 0);
     }

@@ -20,8 +20,9 @@ import org.mfsha.moosefs.wire.MooseConstants;
  */
 final class OvertakenWrites {
     /**
-     * Bounds memory use. Appends to further files wait for absent mounts until the timeouts expire. If such a mount
-     * returns later, its older writes to those files are not failed.
+     * The maximum number of files for which overtaking appends are tracked, which bounds memory use. Appends to further
+     * files wait for absent mounts until the timeouts expire. If such a mount returns later, its older writes to those
+     * files are not failed.
      */
     private static final int MAX_FILES = 16_384;
 
@@ -75,7 +76,10 @@ final class OvertakenWrites {
         ofSessions.forEach(this::arrived);
     }
 
-    /** Returns whether the session's reservations are unknown, and it has never connected to this master. */
+    /**
+     * Returns whether the append offsets that the previous master reserved for the session are unknown, and it has
+     * never connected to this master.
+     */
     boolean isAbsent(long session) {
         return !arrivals.containsKey(session);
     }
@@ -106,7 +110,10 @@ final class OvertakenWrites {
         ownersGoneAt = writesAbortedAt - ownersGoneAt > 0 ? writesAbortedAt : ownersGoneAt;
     }
 
-    /** Returns whether {@link #appendedEarly} was called for the file. */
+    /**
+     * Returns whether an append to the file was admitted before the writes of absent mounts had ended or timed out; see
+     * {@link #appendedEarly}.
+     */
     boolean wasAppendedEarly(long inode) {
         Overtaking overtaking = files.get(inode);
         return overtaking != null && overtaking.early;
@@ -125,7 +132,10 @@ final class OvertakenWrites {
                 && arrivals.getOrDefault(session, Integer.MAX_VALUE) >= overtaking.sessionsPresent;
     }
 
-    /** Handles a new request, and returns whether it must fail with EIO. */
+    /**
+     * Handles a new request, and returns whether it must fail with EIO because it belongs to an older write that could
+     * overwrite another mount's appends.
+     */
     boolean refuses(Request request, long now) {
         if (request.type != Messages.WRITE_CHUNK && request.type != Messages.WRITE_CHUNK_END) {
             return false;

@@ -52,7 +52,10 @@ public final class RecoveryPolicy {
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
 
-    /** Whether a session is read-only, if its registration has contradicted the assumption of {@link #isReadOnly}. */
+    /**
+     * Whether each session is read-only, according to the master's reply to its registration. Contains only the
+     * sessions for which that reply differs from what {@link #isReadOnly} had assumed.
+     */
     private final Map<Long, Boolean> readOnlyBySession = new HashMap<>();
 
     /** The read-only sessions with open files that have not yet reconnected to get their cache invalidations. */

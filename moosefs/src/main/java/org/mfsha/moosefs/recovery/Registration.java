@@ -102,8 +102,9 @@ public final class Registration {
     private boolean absent = true;
 
     /**
-     * Whether copies are missing while a connected chunkserver reports no disks, which suggests that it is scanning
-     * them. mfsmaster does not always report a scan, and may then delete copies (docs/reference/moosefs-defects.md).
+     * Whether chunk copies are missing while a connected chunkserver reports no disks, which suggests that it is
+     * scanning them. mfsmaster does not always report a scan, and may then delete copies
+     * (docs/reference/moosefs-defects.md).
      */
     private boolean scanning;
 

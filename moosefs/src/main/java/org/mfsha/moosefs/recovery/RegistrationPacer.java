@@ -160,8 +160,9 @@ public final class RegistrationPacer {
     }
 
     /**
-     * Releases the held registration packets if it is the chunkservers' turn to use mfsmaster. Returns the time until
-     * the next call, or empty if no packet is held.
+     * Lets the chunkservers' delayed registration packets pass to mfsmaster, unless mfsmaster's time is still reserved
+     * for the clients' requests. Returns the time until this method must be called again, or empty if no packet remains
+     * delayed.
      */
     public Optional<Duration> advance(Demand demand, long now) {
         if (stoppedAt.isEmpty()) {

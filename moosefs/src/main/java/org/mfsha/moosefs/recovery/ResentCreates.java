@@ -27,7 +27,10 @@ final class ResentCreates {
         this.sessions = sessions;
     }
 
-    /** Handles the reply to a CREATE, and returns whether the lookup has started. */
+    /**
+     * Handles the reply to a CREATE. If it is EEXIST, and the previous master created this name for the same session,
+     * sends a LOOKUP of the name to the master. Returns whether it has sent the LOOKUP.
+     */
     boolean startsVerifying(Request create, Packet reply) {
         if (Messages.status(reply) != Messages.EEXIST
                 || !create.client.isSupportedVersion()
@@ -43,12 +46,18 @@ final class ResentCreates {
         return inode.isPresent();
     }
 
-    /** Returns whether the next reply with the request's id must be passed to {@link #finish}. */
+    /**
+     * Returns whether the LOOKUP that verifies this CREATE is in flight. If so, the next reply with the request's id
+     * must be passed to {@link #finish}.
+     */
     boolean isVerifying(Request request) {
         return expectedInodes.containsKey(request);
     }
 
-    /** Returns the reply for the client. */
+    /**
+     * Returns the client's reply to a resent CREATE. It is a success if the lookup has found the inode that the
+     * previous master created, and no other request has received that inode yet. Otherwise it is EEXIST.
+     */
     Packet finish(Request create, Packet lookupReply) {
         long inode = requireNonNull(expectedInodes.remove(create));
         Optional<Packet> created = Messages.createdFrom(lookupReply, inode);

@@ -41,7 +41,10 @@ import org.mfsha.moosefs.wire.Packet;
  * requests, so that a new removal arrives after that time and does not fail.
  */
 final class ResentRequests {
-    /** After a switchover, a mount that reconnects within this time was reachable, and has received its replies. */
+    /**
+     * The time after a switchover within which a mount must reconnect to count as having received all replies of the
+     * previous master. Such a prompt reconnection shows that the mount was reachable.
+     */
     static final long PROMPT_RECONNECTION = Duration.ofMillis(1_500).toNanos();
 
     /** Bounds the message ids that are recorded for each connection, and the interrupted operations. */
@@ -110,9 +113,10 @@ final class ResentRequests {
         }
 
         /**
-         * Returns whether the operation must fail, and records it. An exchange fails only once, because the kernel lets
-         * only one wait for its reply. {@code mfsappendchunks} bypasses the kernel, so several equal requests can be
-         * waiting, and each of them fails.
+         * Returns whether a possibly resent exchange or append must fail on this connection, and records the failure of
+         * an exchange. An exchange fails only once, because the kernel lets only one wait for its reply.
+         * {@code mfsappendchunks} bypasses the kernel, so several equal requests can be waiting, and each of them
+         * fails.
          */
         boolean fails(Operation operation) {
             return operation instanceof Append || failed.size() >= MAX_EXCHANGES || failed.add(operation);
@@ -172,7 +176,10 @@ final class ResentRequests {
                 .forEach(interrupted::add);
     }
 
-    /** Returns the sessions that must have resent their requests before the proxy ends. */
+    /**
+     * Returns the sessions that may have requested a recent exchange or {@code mfsappendchunks}. The proxy must not end
+     * before they have resent their requests.
+     */
     Set<Long> senders() {
         return changes.senders();
     }
@@ -186,7 +193,10 @@ final class ResentRequests {
                         .toList());
     }
 
-    /** Handles a session's request. Returns the error reply if it must not reach the master. */
+    /**
+     * Handles a session's request. Returns an error reply for the client if the request may be a resent one whose
+     * second execution would do damage. Returns empty if the request may be forwarded to the master.
+     */
     Optional<Packet> refusal(Client client, Packet request, long now) {
         if (client.isReadOnly()) {
             return Optional.empty(); // Its requests change nothing, and must not make those of others fail.

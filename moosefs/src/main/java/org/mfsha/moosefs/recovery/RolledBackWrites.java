@@ -43,7 +43,10 @@ final class RolledBackWrites {
         bySlot.put(new Slot(operation.inode(), operation.index()), write);
     }
 
-    /** Records a request, and returns the reply if the request ends or continues a write that was rolled back. */
+    /**
+     * Records a request. Returns an error reply for the client if the request ends or continues a write to a chunk that
+     * was rolled back, and empty otherwise.
+     */
     Optional<Packet> refusal(long session, Packet request) {
         if (byChunk.isEmpty() || !Messages.isWellFormed(request)) {
             return Optional.empty();
@@ -73,7 +76,10 @@ final class RolledBackWrites {
         return Messages.error(request.type(), Messages.id(request), Messages.EIO);
     }
 
-    /** Describes the writes whose end the proxy must still wait for. */
+    /**
+     * Returns a description of each write to a rolled-back chunk whose end the proxy must still wait for. It names the
+     * chunk and the sessions that may be writing to it.
+     */
     Stream<String> awaited(long now) {
         if (now - startedAt >= MAX_WRITE_NANOS) {
             return Stream.empty();

@@ -39,7 +39,7 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * <p>The rules are those of 3.0.117 to 4.59.2. A section with an unknown layout stays as it is. Not thread-safe.
  */
 public final class CheckpointRepair {
-    /** POSIX_LOCK_RDLCK and POSIX_LOCK_WRLCK in MFSCommunication.h. */
+    /** The valid types of a POSIX lock: POSIX_LOCK_RDLCK and POSIX_LOCK_WRLCK in MFSCommunication.h. */
     private static final Set<Long> POSIX_KINDS = Set.of(1L, 2L);
 
     /** The layouts of SESS in MooseFS 3 and 4, and the offsets in their records (sessions.c, sessions_store). */

@@ -28,7 +28,10 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * to a file. For such a file, the search must let mfsmaster restore a copy of the metadata, which is slow.
  */
 final class ChunkHistory {
-    /** The number of entries before the first operation that {@link #searchRecentEntries} reads. */
+    /**
+     * How many changelog entries {@link #searchRecentEntries} reads before the oldest of the chunk operations that it
+     * examines.
+     */
     static final long RECENT_ENTRIES = 1 << 14;
 
     private static final int WINDOW_GROWTH = 32;
@@ -55,13 +58,13 @@ final class ChunkHistory {
         /** The chunk that the operation replaced; 0 for a hole, and empty if it is unknown. */
         OptionalLong previous = OptionalLong.empty();
 
-        /** Whether the previous chunk was changed through another file afterwards, or deleted. */
+        /** Whether the chunk that the operation replaced was changed through another file afterwards, or deleted. */
         boolean previousChanged;
 
         /**
-         * Whether a later entry may have removed the previous chunk from the last file that had it. mfsmaster then
-         * deletes its copies. The changelog cannot rule that out, because mfsmaster logs CHUNKDEL only later, and not
-         * at all while a chunkserver is absent (chunks.c).
+         * Whether a later entry may have removed the chunk that the operation replaced from the last file that had it.
+         * mfsmaster then deletes its copies. The changelog cannot rule that out, because mfsmaster logs CHUNKDEL only
+         * later, and not at all while a chunkserver is absent (chunks.c).
          */
         boolean previousMayBeUnused;
 
@@ -186,14 +189,17 @@ final class ChunkHistory {
         lostEntries.add(operation.entryVersion());
     }
 
-    /** Returns what the searches so far have found. */
+    /**
+     * Returns what the searches so far have found about the operation: the chunk that it replaced, and what has
+     * happened to the old and the new chunk since.
+     */
     Trace of(ChunkOperation operation) {
         return traces.computeIfAbsent(operation, Trace::new);
     }
 
     /**
      * Searches only the last {@link #RECENT_ENTRIES} entries before the operations. This takes milliseconds, and finds
-     * the previous chunks of files that were recently created or written.
+     * the chunk that an operation replaced if its file was recently created or written.
      */
     void searchRecentEntries(Collection<ChunkOperation> operations) throws IOException {
         searchEntries(operations, RECENT_ENTRIES);

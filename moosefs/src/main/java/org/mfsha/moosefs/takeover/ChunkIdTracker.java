@@ -105,7 +105,7 @@ final class ChunkIdTracker implements Tracker {
                 .forEach(number -> guessedNextId = Math.max(guessedNextId, number + 1));
     }
 
-    /** Returns whether the id is known not to have been assigned yet. */
+    /** Returns whether it is certain that the changelog so far has not assigned this id to a chunk. */
     boolean isUnassigned(long chunkId) {
         return nextId.isPresent() && chunkId >= Math.max(nextId.getAsLong(), guessedNextId);
     }

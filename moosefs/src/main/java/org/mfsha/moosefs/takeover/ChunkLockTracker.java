@@ -77,7 +77,10 @@ final class ChunkLockTracker implements Tracker {
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
     private final OpenInodes openInodes;
 
-    /** The length that the last entry set, or 0. The end of a write logs LENGTH directly before UNLOCK. */
+    /**
+     * The file length that the last changelog entry set, or 0 if it set none. The end of a write logs LENGTH directly
+     * before UNLOCK.
+     */
     private long lastLength;
 
     private long lastLengthInode;

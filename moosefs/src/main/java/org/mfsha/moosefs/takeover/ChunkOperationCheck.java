@@ -75,7 +75,7 @@ public final class ChunkOperationCheck {
      */
     record LogEnd(long nextVersion, long seconds, long lastGapVersion, boolean canFailWrites, LongPredicate isOpen) {}
 
-    /** The replies about one operation. */
+    /** The chunkservers that have replied about one operation, and the states of its chunk that they have reported. */
     private static final class Replies {
         final Set<InetSocketAddress> answered = new HashSet<>();
         final Set<Presence> found = EnumSet.noneOf(Presence.class);
@@ -86,7 +86,10 @@ public final class ChunkOperationCheck {
     private final Set<String> lostHost;
     private final LogEnd end;
 
-    /** Holds only the operations that no chunkserver is known to have executed. */
+    /**
+     * The chunkservers' replies about each operation. Contains only the operations that no chunkserver is known to have
+     * executed.
+     */
     private final Map<ChunkOperation, Replies> inDoubt = new HashMap<>();
 
     private final Set<InetSocketAddress> awaited;
@@ -104,7 +107,10 @@ public final class ChunkOperationCheck {
         operations.forEach(operation -> inDoubt.put(operation, new Replies()));
     }
 
-    /** Returns the operations to ask about, oldest first. */
+    /**
+     * Returns the previous master's unfinished chunk operations, oldest first. The caller must ask the chunkservers
+     * about each of them.
+     */
     public List<ChunkOperation> operations() {
         return operations;
     }
@@ -165,8 +171,9 @@ public final class ChunkOperationCheck {
     }
 
     /**
-     * Decides about the operations that are still in doubt. Reads the source only if one of them creates a chunk. If
-     * the source fails, the affected operations are reported as unverified.
+     * Decides which of the operations that no chunkserver is known to have executed are undone. Returns the changelog
+     * entries that undo them, and the operations to report to the operator. Reads the source only if one of them
+     * creates a chunk. If the source fails, the affected operations are reported as unverified.
      */
     public ChunkResolution resolve(MetadataSource source) {
         return new Resolver(source).resolve();
@@ -237,7 +244,10 @@ public final class ChunkOperationCheck {
             return new ChunkResolution(entries, rolledBack, emptyChunks, unverified);
         }
 
-        /** Returns the operations to roll back, and reports the others. */
+        /**
+         * Returns those of the given chunk creations that are to be rolled back, and records the others as unverified,
+         * for the report to the operator.
+         */
         private List<ChunkOperation> select(List<ChunkOperation> newChunks) {
             Set<ChunkOperation> eligible = newChunks.stream()
                     .filter(operation -> isCertainlyLost(operation) || mayRollBackInDoubt(operation))

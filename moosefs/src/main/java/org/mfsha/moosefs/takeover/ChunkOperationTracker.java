@@ -22,7 +22,10 @@ import org.mfsha.moosefs.layout.Fields;
  * <p>Unrecognized entries may have ended any operation or deleted its chunk, so all earlier operations are forgotten.
  */
 final class ChunkOperationTracker implements Tracker, AutoCloseable {
-    /** The higher bits of a version are flags (chunks.c, chunk_mr_set_version, 4.59.2). */
+    /**
+     * Extracts a chunk's version from a stored value, whose higher bits are flags (chunks.c, chunk_mr_set_version,
+     * 4.59.2).
+     */
     private static final long VERSION_MASK = 0x3fff_ffff;
 
     private final LongPredicate isNewId;
@@ -31,6 +34,8 @@ final class ChunkOperationTracker implements Tracker, AutoCloseable {
     private long lastGapVersion;
 
     /**
+     * Creates a tracker that has no unfinished operations yet.
+     *
      * @param isNewId tests whether no earlier entry has assigned a chunk id
      * @param versions an empty table, which is closed with this tracker
      */
@@ -129,7 +134,7 @@ final class ChunkOperationTracker implements Tracker, AutoCloseable {
         operations.clear();
     }
 
-    /** Returns the operations, oldest first. */
+    /** Returns the chunk operations whose result the changelog does not show, oldest first. */
     List<ChunkOperation> operations() {
         return List.copyOf(operations.values());
     }

@@ -33,7 +33,12 @@ final class ChunkVersions implements AutoCloseable {
         return chunkAt(slots, offset) == 0 ? 1 : versionAt(slots, offset);
     }
 
-    /** @param version from 0 to 2^31 - 1 */
+    /**
+     * Stores the version of a chunk. Does nothing if the chunk is not in the table and the table has reached its
+     * maximum size.
+     *
+     * @param version from 0 to 2^31 - 1
+     */
     void put(long chunk, long version) {
         long offset = find(chunk);
         if (chunkAt(slots, offset) == 0) {

@@ -33,7 +33,10 @@ import org.mfsha.moosefs.layout.Fields;
  * <p>Unrecognized entries are assumed not to affect the real sizes. Not thread-safe.
  */
 final class RealSizeTracker implements Tracker {
-    /** From MFSCommunication.h: QUOTA_FLAG_SREALSIZE and _HREALSIZE, SCLASS_ARCH_MODE_REVERSIBLE, ARCHCTL_CLR. */
+    /**
+     * The flags of a quota that limit the real size: QUOTA_FLAG_SREALSIZE and QUOTA_FLAG_HREALSIZE. The next two
+     * constants are SCLASS_ARCH_MODE_REVERSIBLE and ARCHCTL_CLR. All are from MFSCommunication.h.
+     */
     private static final long REAL_SIZE_LIMITS = 0x08 | 0x80;
 
     private static final long REVERSIBLE = 0x08;
@@ -75,7 +78,10 @@ final class RealSizeTracker implements Tracker {
 
     private RealSizeTracker() {}
 
-    /** Creates a tracker from a checkpoint. Every change of a class that could not be read counts as relevant. */
+    /**
+     * Creates a tracker from a checkpoint. If the storage classes cannot be read, the next change of each class is
+     * assumed to change the real sizes.
+     */
     static RealSizeTracker from(MetadataFile checkpoint, TolerantReader reader) throws IOException {
         var tracker = new RealSizeTracker();
         boolean isVersion3 = checkpoint

@@ -34,7 +34,10 @@ final class ReceivedReplies {
     /** The changelog versions between two entries, both excluded. */
     private record Range(long after, long before) {}
 
-    /** Both maps are ordered from the oldest to the newest. */
+    /**
+     * The creation of each tracked file, by inode. This map and {@link #bySession} are ordered from the oldest to the
+     * newest.
+     */
     private final LinkedHashMap<Long, Creation> byInode = new LinkedHashMap<>();
 
     private final LinkedHashMap<Long, Range> bySession = new LinkedHashMap<>();

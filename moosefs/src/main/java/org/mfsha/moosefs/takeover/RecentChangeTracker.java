@@ -54,7 +54,10 @@ final class RecentChangeTracker implements Tracker {
 
     private record Recreation(Name name, long inode, Removal removal) {}
 
-    /** Both maps are ordered from the oldest to the newest. */
+    /**
+     * The last execution of each recent exchange or {@code mfsappendchunks}. This map and {@link #removals} are ordered
+     * from the oldest to the newest.
+     */
     private final LinkedHashMap<Operation, Execution> operations = new LinkedHashMap<>();
 
     private final LinkedHashMap<Name, Removal> removals = new LinkedHashMap<>();

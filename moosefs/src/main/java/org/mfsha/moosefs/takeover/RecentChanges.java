@@ -10,7 +10,7 @@ import java.util.function.BiPredicate;
  * neither who requested them nor whether the reply arrived. Immutable.
  *
  * @param operations the operations that change the result each time they are executed
- * @param complete whether no such operation is missing from {@code operations}
+ * @param complete whether {@code operations} is certain to contain all recent operations of that kind
  * @param senders the sessions that may have requested one of {@code operations}
  * @param removals the names that were deleted or renamed. The value is the session that has created the name again, or
  *     empty if the name does not exist. A name that an unknown session has created again is omitted
@@ -24,7 +24,7 @@ public record RecentChanges(
         Map<Name, OptionalLong> removals,
         BiPredicate<Long, Name> answered,
         Map<Long, Long> roots) {
-    /** Nothing has changed. */
+    /** The value for a takeover that no harmful changes preceded, so that every request can safely be resent. */
     public static final RecentChanges NONE =
             new RecentChanges(Set.of(), true, Set.of(), Map.of(), (_, _) -> false, Map.of());
 

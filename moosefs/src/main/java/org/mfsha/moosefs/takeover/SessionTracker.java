@@ -45,7 +45,11 @@ final class SessionTracker implements Tracker {
     /** A list of connected sessions is ignored if the master has served for longer than this since it was requested. */
     private static final long MAX_LIST_AGE_SECONDS = 120;
 
-    /** @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED} */
+    /**
+     * A tracked session, with its export and the state of its connection.
+     *
+     * @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED}
+     */
     private record Session(Export export, long disconnectedAt) {}
 
     /** The directory that a session has mounted, and whether it is read-only. */

@@ -45,25 +45,31 @@ public final class ChunkserverProbe implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * Longer than the 10 s for which a chunkserver waits for a chunk that is in use (hddspacemgr.c,
-     * LOCKED_CHUNK_WAIT_USECS).
+     * How long to wait for a chunkserver's reply. It is longer than the 10 s for which a chunkserver waits for a chunk
+     * that is in use (hddspacemgr.c, LOCKED_CHUNK_WAIT_USECS).
      */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(15);
 
     private final PacketChannel channel;
 
-    /** A chunkserver's reply. */
+    /** A chunkserver's answer to the question whether it has a chunk. */
     public enum Presence {
         PRESENT,
-        /** Only {@link #findResult}: the chunk has the version that it had before the command. */
+        /**
+         * The chunk still has the version that it had before the master's command to increase it. Only
+         * {@link #findResult} returns this value.
+         */
         HAS_PREVIOUS_VERSION,
         /**
-         * Only {@link #findResult}: the chunk has neither its version from before the command nor the one that the
-         * command sets.
+         * The chunk has neither its version from before the master's command nor the one that the command sets. Only
+         * {@link #findResult} returns this value.
          */
         HAS_OTHER_VERSION,
         ABSENT,
-        /** The chunk stayed in use, or the chunkserver is overloaded. */
+        /**
+         * The chunkserver could not check whether it has the chunk, because the chunk stayed in use or the chunkserver
+         * is overloaded.
+         */
         UNKNOWN
     }
 
@@ -77,7 +83,7 @@ public final class ChunkserverProbe implements AutoCloseable {
     }
 
     /**
-     * Asks for a chunk or an erasure-coded part.
+     * Returns whether the chunkserver has a chunk or an erasure-coded part, with any version.
      *
      * @throws IOException after a timeout or an invalid reply; the caller must then close this probe
      */

@@ -20,7 +20,10 @@ public record MasterRelease(MooseVersion version, Optional<String> format) {
         return MooseVersion.parse(text).map(version -> new MasterRelease(version, format));
     }
 
-    /** Returns at most 34 characters, from which {@link MooseVersion#parse} can also read the version. */
+    /**
+     * Returns the version and, if it is known, the format digest, as {@code version: VERSION format: DIGEST}. The text
+     * has at most 34 characters, and {@link MooseVersion#parse} can also read the version from it.
+     */
     public String text() {
         return "version: " + version
                 + format.map(digest -> " format: " + digest).orElse("");

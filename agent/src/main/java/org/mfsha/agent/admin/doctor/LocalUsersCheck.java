@@ -19,7 +19,12 @@ import org.mfsha.agent.storage.ProtectedPaths;
  *     write to it or change its owner (proc_sys_fs(5), protected_hardlinks)
  */
 record LocalUsersCheck(List<String> weaknesses, boolean hardLinksUnprotected) implements Check {
-    /** @param proc the mount point of procfs */
+    /**
+     * Examines the paths in the configuration and the kernel's setting for hard links, and returns the check of these
+     * facts.
+     *
+     * @param proc the mount point of procfs
+     */
     static LocalUsersCheck of(Config config, Path proc) throws IOException {
         boolean hasReplica = config.cluster().self().kind().hasReplica();
         List<Path> paths = new ArrayList<>(List.of(

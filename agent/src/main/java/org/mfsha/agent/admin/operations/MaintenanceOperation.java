@@ -30,8 +30,10 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
     private final Optional<HookService> hooks;
 
     /**
-     * @param maintenance empty on a witness
-     * @param dissolution empty on a witness
+     * Creates the operation that turns this node's maintenance mode on or off.
+     *
+     * @param maintenance this node's stored maintenance mode; empty on a witness
+     * @param dissolution this node's record of a dissolution by {@code mfsha leave --master}; empty on a witness
      * @param hooks the operator's hooks, which can veto maintenance mode
      */
     public MaintenanceOperation(

@@ -15,8 +15,9 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.core.election.Coordinator;
 
 /**
- * Determines which protections a switchover away from this node takes away, and waits afterwards until the new leader
- * has a synchronous standby. The protections are those of {@link RiskRule}, such as a possible failover. Thread-safe.
+ * Determines which safeguards against failures the cluster loses through a switchover away from this node, and waits
+ * afterwards until the new leader has a synchronous standby. The safeguards are those that {@link RiskRule} considers,
+ * such as a standby that can take over, and a second copy of the metadata. Thread-safe.
  */
 public final class Protection {
     /**
@@ -26,8 +27,8 @@ public final class Protection {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /**
-     * The longest interval between two checks for a second copy. Waiting for a change of the core's view is not enough,
-     * because the result also depends on heartbeats.
+     * The longest interval between two checks of whether a standby stores the new leader's changes. Waiting for a
+     * change of the core's view is not enough, because the result also depends on heartbeats.
      */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
@@ -53,8 +54,8 @@ public final class Protection {
     }
 
     /**
-     * Returns the protections that the cluster would still lack after a switchover, once this node has loaded its
-     * standby.
+     * Returns the risks that a switchover to the successor would cause, and that would remain after this node has
+     * loaded its standby. An example is that no node could take over from the successor.
      */
     List<Risk> lostBySwitchover(String successor) {
         return rule.get().risksOf(new Disruption.Switchover(successor)).stream()
@@ -63,8 +64,8 @@ public final class Protection {
     }
 
     /**
-     * Returns sentences for the dry run of a switchover. They state for how long changes would have no second copy, and
-     * when this node could take over again.
+     * Returns sentences for the dry run of a switchover. They state for how long no standby would store the new
+     * leader's changes, and when this node could take over again.
      */
     String forecast(String successor) {
         Duration gap = view.protection().lastSwitchoverGap().orElse(USUAL_GAP);
@@ -85,9 +86,9 @@ public final class Protection {
     }
 
     /**
-     * Waits until the new leader's changes have a second copy.
+     * Waits until a standby stores the new leader's changes, and records how long that took.
      *
-     * @param electedAtNanos the time of its election, from {@link System#nanoTime}
+     * @param electedAtNanos the time of the new leader's election, from {@link System#nanoTime}
      */
     void await(TakeoverRecord takeover, long electedAtNanos, Consumer<String> progress) throws OperationException {
         progress.accept(takeover.leader() + " is serving; waiting for a second copy of its changes");

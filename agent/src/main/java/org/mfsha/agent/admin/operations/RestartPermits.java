@@ -47,13 +47,15 @@ public final class RestartPermits {
     }
 
     /**
-     * Grants a restart permit to a node if it is that node's turn.
+     * Grants a restart permit to a node unless the node has to wait. It has to wait while another node holds the
+     * permit, and shortly after this node has become the leader. The leader itself also waits while other nodes are
+     * requesting the permit.
      *
      * @param leaderSinceNanos the time at which this node became the leader
-     * @param outages the outages that the node's restart would cause now. They count only when it is the node's turn,
-     *     because they may end when another node has restarted
+     * @param outages the outages that the node's restart would cause now. They count only when the node does not have
+     *     to wait, because they may end when another node has restarted
      * @return the reason why the node has to wait; empty if the permit is granted
-     * @throws OperationException if it is the node's turn and there is an outage
+     * @throws OperationException if the node does not have to wait, but its restart would cause an outage
      */
     public synchronized Optional<String> request(String node, List<Risk> outages, long leaderSinceNanos, long nowNanos)
             throws OperationException {

@@ -21,7 +21,11 @@ final class CheckFailure {
     private long firstNanos;
     private long latestNanos;
 
-    /** @param subject completes the phrase "could not check" */
+    /**
+     * Creates the failure tracker for one periodic check.
+     *
+     * @param subject what the check examines, as a text that completes the phrase "could not check"
+     */
     CheckFailure(String subject) {
         this.subject = subject;
     }

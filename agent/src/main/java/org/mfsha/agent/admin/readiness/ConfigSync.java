@@ -105,7 +105,10 @@ public final class ConfigSync {
         return state;
     }
 
-    /** Returns the problems with edits of the operator's files that were not applied, and with checking the files. */
+    /**
+     * Returns a problem if a MooseFS configuration file on this host has edits that were not applied, and another one
+     * if the check of the configuration keeps failing to run.
+     */
     public List<Problem> problems() {
         return Stream.concat(problem.stream(), checkFailure.problem().stream()).toList();
     }

@@ -65,7 +65,10 @@ final class LeaderProbe {
     private long dueNanos = BootClock.nanos();
     private volatile Optional<Degradation> finding = Optional.empty();
 
-    /** Present if all ports that this node knows have replied to the latest queries. */
+    /**
+     * The leader and the endpoints at which it has replied. Present only if all of the leader's ports that this node
+     * knows have replied to the latest queries.
+     */
     private volatile Optional<Reached> reached = Optional.empty();
 
     /** Holds the endpoints at which a leader has replied. */
@@ -89,7 +92,11 @@ final class LeaderProbe {
         }
     }
 
-    /** @param wasUnreachable whether this node has been replaced as the leader because it was unreachable */
+    /**
+     * Creates the probe, which queries the leader only when {@link #check} is called.
+     *
+     * @param wasUnreachable whether this node has been replaced as the leader because it was unreachable
+     */
     LeaderProbe(Cluster cluster, BooleanSupplier wasUnreachable) {
         this.cluster = cluster;
         this.wasUnreachable = wasUnreachable;

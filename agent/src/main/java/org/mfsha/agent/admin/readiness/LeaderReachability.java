@@ -33,6 +33,8 @@ final class LeaderReachability {
     private final long firstTimeout;
 
     /**
+     * Creates a tracker that decides from the results of queries whether the endpoints of one leader are unreachable.
+     *
      * @param duringOutage whether the previous leader was unreachable too, so that clients are already waiting
      * @param movedExternally whether the address may need more than ARP to follow the leader
      */

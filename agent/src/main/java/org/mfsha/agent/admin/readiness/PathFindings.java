@@ -15,7 +15,10 @@ import org.mfsha.agent.cluster.status.ProblemId;
  * nanoseconds. Not thread-safe, except for {@link #degradations} and {@link #isReplaced}.
  */
 final class PathFindings {
-    /** A single failure may be caused by a lost packet, a busy host, or a firewall that is being reloaded. */
+    /**
+     * The number of consecutive failures of a test that cause a finding. A single failure may be caused by a lost
+     * packet, a busy host, or a firewall that is being reloaded.
+     */
     private static final int FAILURE_THRESHOLD = 2;
 
     /**
@@ -27,8 +30,9 @@ final class PathFindings {
     private static final int MAX_BACKOFF_DOUBLINGS = 7;
 
     /**
-     * How long an mfsmaster that replies again may still seem unreachable. The reports of the standbys are outdated,
-     * and a chunkserver that has timed out reconnects only every 5 s by default (masterconn.c, 3.0.117 and 4.59.2).
+     * How long an mfsmaster that replies again may still seem unreachable. The standbys' reports that they cannot reach
+     * it are outdated for some time, and a chunkserver that has timed out reconnects only every 5 s by default
+     * (masterconn.c, 3.0.117 and 4.59.2).
      */
     private static final Duration RECONNECTION_TIME = Duration.ofSeconds(10);
 
@@ -41,8 +45,8 @@ final class PathFindings {
     private int replacements;
 
     /**
-     * The time until which the standbys' reports that this leader is unreachable are ignored. They may be due to load
-     * or a stall of mfsmaster, or may precede a repair of the firewall.
+     * The time until which this leader ignores the standbys' reports that it is unreachable. These reports may be due
+     * to load or a stall of mfsmaster, or may precede a repair of the firewall.
      */
     private long doubtfulUntilNanos;
 
@@ -106,7 +110,10 @@ final class PathFindings {
                         report.stream().anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
     }
 
-    /** Returns whether all standbys report that they cannot reach this leader, and the reports are conclusive. */
+    /**
+     * Returns whether all standbys report that they cannot reach this leader, and these reports cannot be explained by
+     * a recent overload of mfsmaster, or by a firewall fault that may just have been repaired.
+     */
     boolean isUnreachable(List<List<Degradation>> reportsOfStandbys, long now) {
         return now - doubtfulUntilNanos >= 0 && isReportedUnreachable(reportsOfStandbys);
     }
@@ -122,13 +129,17 @@ final class PathFindings {
                         + " minutes. Correct its firewall, and test it with `mfsha switchover --force`");
     }
 
-    /** Returns whether {@link #onReplaced} is still in effect. */
+    /**
+     * Returns whether this node is still degraded because it was replaced as an unreachable leader; see
+     * {@link #onReplaced}.
+     */
     boolean isReplaced() {
         return findings.containsKey(replaced);
     }
 
     /**
-     * Ends the degradation from {@link #onReplaced} if its time has passed or it is superseded.
+     * Ends the degradation that this node received when it was replaced as an unreachable leader, if the backoff time
+     * has passed or {@code superseded} is true.
      *
      * @param superseded whether this node serves again, or the leader's test of this node has found the fault. That
      *     test will then also detect the repair

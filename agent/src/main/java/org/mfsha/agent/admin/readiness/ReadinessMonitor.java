@@ -80,7 +80,11 @@ public final class ReadinessMonitor implements AutoCloseable {
         return settings;
     }
 
-    /** Returns the problems with the settings, and those results of the checks that are not degradations. */
+    /**
+     * Returns the problems that are not degradations: settings that differ between nodes or are not in effect yet, the
+     * {@linkplain LeaderProbe#problem problem with probing the leader}, and a test of the clients' path that keeps
+     * failing to run.
+     */
     public Stream<Problem> problems() {
         return Stream.of(settings.problems().stream(), leaderProbe.problem().stream(), pathFailure.problem().stream())
                 .flatMap(problems -> problems);

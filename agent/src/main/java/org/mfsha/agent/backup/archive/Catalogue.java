@@ -42,8 +42,8 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
     }
 
     /**
-     * Like {@link #ofNode}, but reads the changelogs of the replicas in use, and lists only their longest consistent
-     * history. Damage that shortens it is listed as a problem.
+     * Lists a node's checkpoints and changelogs. Unlike {@link #ofNode}, it reads the changelogs of the replicas in
+     * use, and lists only their longest consistent history. Damage that shortens it is listed as a problem.
      */
     public static Catalogue ofPossiblyDamagedNode(Path dataPath) throws IOException {
         return ofNode(dataPath, true);

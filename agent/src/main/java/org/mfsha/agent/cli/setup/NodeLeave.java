@@ -120,22 +120,33 @@ public final class NodeLeave {
         }
     }
 
-    /** See {@link Dissolution#recordLastLeader}. */
+    /**
+     * Records that this node is the leader of the given epoch, and that {@code mfsha leave --master} has kept all other
+     * nodes from taking over. See {@link Dissolution#recordLastLeader}.
+     */
     public void recordLastLeader(long epoch) throws IOException {
         new Dissolution(data).recordLastLeader(epoch);
     }
 
-    /** See {@link Dissolution#forgetLastLeader}. */
+    /**
+     * Deletes the record that no other node can take over from this one. Call this before any step that lets another
+     * node take over again. See {@link Dissolution#forgetLastLeader}.
+     */
     public void forgetLastLeader() throws IOException {
         new Dissolution(data).forgetLastLeader();
     }
 
-    /** See {@link Dissolution#dissolvedBy}. */
+    /**
+     * Returns the node that has dissolved the cluster with {@code mfsha leave --master}; empty if no other node has.
+     */
     public Optional<String> dissolvedBy() throws IOException {
         return new Dissolution(data).dissolvedBy();
     }
 
-    /** Returns whether this node was recorded as the last leader in the latest epoch that it knows. */
+    /**
+     * Returns whether {@code mfsha leave --master} has recorded that no other node can take over from this one, and the
+     * recorded epoch is still the latest that this node has accepted.
+     */
     private boolean isLastLeader() throws IOException {
         Optional<Long> recorded = new Dissolution(data).lastLeaderEpoch();
         return recorded.isPresent()
@@ -157,7 +168,10 @@ public final class NodeLeave {
         rules.checkNode(config.cluster().self().kind(), status, lastLeader, host::isServedElsewhere);
     }
 
-    /** Returns what can be seen without an agent of the risks of leaving. May take a second. */
+    /**
+     * Returns the risks of leaving that can be determined while the agent is not running. The only such risk is that
+     * this candidate may have the last copy of the metadata while no mfsmaster serves. May take a second.
+     */
     public List<Risk> risksWithoutAgent() {
         Node self = config.cluster().self();
         return self.kind() == NodeKind.CANDIDATE && mayHaveServed() && !host.isServedElsewhere()

@@ -24,7 +24,11 @@ final class PlainMaster {
     private final String temporaryUnit;
     private final Consumer<String> output;
 
-    /** @param agentUnit the name of the agent's unit, which distinguishes the file systems of a host */
+    /**
+     * Creates the object that starts the plain mfsmaster on this host, without starting it yet.
+     *
+     * @param agentUnit the name of the agent's unit, which distinguishes the file systems of a host
+     */
     PlainMaster(Config config, LeavingHost host, String agentUnit, Consumer<String> output) {
         this.config = config;
         this.host = host;

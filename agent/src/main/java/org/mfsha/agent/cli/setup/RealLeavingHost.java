@@ -34,7 +34,11 @@ final class RealLeavingHost implements LeavingHost {
     private final Config config;
     private List<TcpConnections.Connection> connections = List.of();
 
-    /** @param file the absolute path that the configuration file had before the command renamed it */
+    /**
+     * Creates the access to systemd and the network of this host for the node with the given configuration.
+     *
+     * @param file the absolute path that the configuration file had before the command renamed it
+     */
     RealLeavingHost(Path file, Config config) {
         this.file = file;
         this.config = config;

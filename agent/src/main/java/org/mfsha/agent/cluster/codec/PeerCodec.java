@@ -344,7 +344,10 @@ public final class PeerCodec {
         return Optional.of(new AppendOutcome(in.readBoolean(), in.readInt(), readTexts(in), readSessions(in)));
     }
 
-    /** The message of release 0.1.0 ends before this field. */
+    /**
+     * Reads the outcome for the requests that clients may have resent after a takeover. Returns empty if the message
+     * has none, as in release 0.1.0, whose message ends before this field.
+     */
     private static Optional<ResendOutcome> readResends(DataInputStream in) throws IOException {
         return in.read() > 0
                 ? Optional.of(new ResendOutcome(in.readInt(), readTexts(in), readSessions(in)))

@@ -97,11 +97,17 @@ public sealed interface PeerMessage {
 
         /** The purpose of a message. */
         public enum Kind {
-            /** Adds and removes entries. A positive serial requests a confirmation. */
+            /**
+             * Adds the deletions in {@code running} to the receiver's record, and removes those in {@code finished}. A
+             * positive serial requests a confirmation.
+             */
             UPDATE,
             /** Confirms the update with the same serial. */
             CONFIRMATION,
-            /** Requests the first entries, or those that follow the one in {@code running}. */
+            /**
+             * Requests a page of the receiver's recorded deletions: the first ones, or those that follow the deletion
+             * in {@code running}.
+             */
             QUERY,
             /** Replies to the query with the same serial. A page that is not full is the last. */
             PAGE

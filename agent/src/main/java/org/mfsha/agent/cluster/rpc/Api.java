@@ -28,7 +28,7 @@ public final class Api {
     /** The request of every operation that has no arguments. */
     public static final Empty EMPTY = new Empty();
 
-    /** The request of {@link #STATUS}. */
+    /** The request body of {@link #STATUS}, which contains the version of this program. */
     public static final Release THIS_RELEASE = new Release(Optional.of(ProgramVersion.get()));
 
     // Executed by the local agent.

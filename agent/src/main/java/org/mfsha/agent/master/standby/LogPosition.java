@@ -18,7 +18,11 @@ public final class LogPosition {
     private volatile Lineage lineage;
     private volatile Position position;
 
-    /** @param changelog the file in the replica's directory to which entries are appended */
+    /**
+     * Creates the holder with the given lineage, and with the position at the end of the changelog.
+     *
+     * @param changelog the file in the replica's directory to which entries are appended
+     */
     public LogPosition(ReplicaDirStore store, Path directory, ChangelogFile changelog, Lineage lineage) {
         this.store = store;
         this.directory = directory;

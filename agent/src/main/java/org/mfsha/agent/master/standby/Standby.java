@@ -430,7 +430,11 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return takeoverEntries.needsCheckpoint();
     }
 
-    /** See {@link TakeoverEntries#checkpointForRealSizes}. */
+    /**
+     * Returns the version of a checkpoint from which this standby must be reloaded to correct the real sizes of its
+     * files, which include all copies. Returns empty if the sizes are correct. See
+     * {@link TakeoverEntries#checkpointForRealSizes}.
+     */
     public synchronized OptionalLong checkpointForRealSizes() {
         return takeoverEntries.checkpointForRealSizes();
     }
@@ -443,17 +447,23 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         superseded = true;
     }
 
-    /** Returns whether {@link #markSuperseded} was called. */
+    /** Returns whether this standby should be replaced by a newly built one; see {@link #markSuperseded}. */
     public boolean isSuperseded() {
         return superseded;
     }
 
-    /** See {@link TakeoverEntries#needsConnectedSessions}. */
+    /**
+     * Returns whether this standby needs the serving master's list of connected sessions, which is the case with
+     * MooseFS 3. See {@link TakeoverEntries#needsConnectedSessions}.
+     */
     public boolean needsConnectedSessions() {
         return takeoverEntries.needsConnectedSessions();
     }
 
-    /** See {@link TakeoverEntries#onConnectedSessions}. */
+    /**
+     * Records the serving master's list of connected sessions, which was requested at the given time in Unix seconds.
+     * See {@link TakeoverEntries#onConnectedSessions}.
+     */
     public synchronized void onConnectedSessions(Set<Long> connected, long seconds) {
         takeoverEntries.onConnectedSessions(connected, seconds);
     }
@@ -476,7 +486,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return takeoverEntries.mounts();
     }
 
-    /** See {@link TakeoverEntries#checkChunkOperations}. Replication must have stopped. */
+    /**
+     * Starts the check of the chunk operations that are unfinished at the end of the changelog. Replication must have
+     * stopped. See {@link TakeoverEntries#checkChunkOperations} for the parameters.
+     */
     public synchronized ChunkOperationCheck checkChunkOperations(LostTail lost, Set<String> lostHost, boolean proxied) {
         return takeoverEntries.checkChunkOperations(lost, lostHost, proxied);
     }
@@ -489,7 +502,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return new StandbyMetadata(replica, store, launcher);
     }
 
-    /** See {@link TakeoverEntries#resolved}. */
+    /**
+     * Records the result of {@link #checkChunkOperations}, so that the takeover entries take it into account. See
+     * {@link TakeoverEntries#resolved}.
+     */
     public synchronized void resolved(ChunkResolution resolution) {
         takeoverEntries.resolved(resolution);
     }

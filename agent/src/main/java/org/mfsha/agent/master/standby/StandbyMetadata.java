@@ -28,7 +28,10 @@ import org.mfsha.moosefs.takeover.MetadataSource;
 record StandbyMetadata(ReplicaDir replica, ReplicaDirStore store, MasterLauncher launcher) implements MetadataSource {
     private static final Logger LOG = System.getLogger(StandbyMetadata.class.getName());
 
-    /** Effectively no limit, because the caller interrupts the restore when its own, shorter limit has passed. */
+    /**
+     * The timeout for restoring a temporary copy of the metadata. It is effectively no limit, because the caller
+     * interrupts the restore when its own, shorter limit has passed.
+     */
     private static final Duration RESTORE_TIMEOUT = Duration.ofDays(1);
 
     @Override

@@ -52,7 +52,11 @@ final class DeletionVerifier {
 
     private final Set<String> failed = new HashSet<>();
 
-    /** @param closed released when the node stops serving */
+    /**
+     * Creates the verifier of the deletions that this leader has inherited; {@link #run} starts it.
+     *
+     * @param closed released when the node stops serving
+     */
     DeletionVerifier(VirtualIp virtualIp, DeletionRecord record, DeletionCheck check, CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.record = record;
@@ -189,7 +193,10 @@ final class DeletionVerifier {
         return check.blocker(collected, record.inherited(), now);
     }
 
-    /** See {@link DeletionCheck#problem}. */
+    /**
+     * Returns a message for the operator that names the connected chunkservers whose interrupted deletions have not
+     * been verified within the timeout; empty if there are none.
+     */
     synchronized Optional<String> problem() {
         return check.problem(record.inherited(), BootClock.nanos());
     }

@@ -224,7 +224,10 @@ final class ProxyLoop {
         suspended = isSuspended;
     }
 
-    /** See {@link Recovery#watchHeldReplies}. */
+    /**
+     * Suspends the proxy's timeouts whenever synchronous replication holds back mfsmaster's replies for a long time.
+     * The supplier returns when the oldest waiting reply was queued; see {@link Recovery#watchHeldReplies}.
+     */
     void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
         repliesHeldSince = heldSince;
     }
@@ -241,7 +244,10 @@ final class ProxyLoop {
         return counters;
     }
 
-    /** Returns the latest value of {@link RecoveryPolicy#unresolvedOutage}, or zero once the proxy has stopped. */
+    /**
+     * Returns the time that the next leader must add to the length of the outage if this master fails now. This is the
+     * latest value of {@link RecoveryPolicy#unresolvedOutage}, or zero once the proxy has stopped.
+     */
     Duration unresolvedOutage() {
         return unresolvedOutage;
     }

@@ -214,13 +214,13 @@ public final class Recovery implements AutoCloseable {
      * Starts the recovery threads. Must be called only once.
      *
      * @param chunks what the takeover has done about the unfinished chunk operations
-     * @param earlierUnverified whether a recent takeover could not verify such operations
+     * @param earlierUnverified whether a recent takeover could not verify some unfinished chunk operations
      * @param carriedOver the sessions whose append reservations have been restored
      * @param complete whether the changelog has every entry that the previous master acknowledged to clients
      * @param answered whether the previous master sent the replies to all changes in the changelog
      * @param replication enables chunk replication
      * @param clientPort moves mfsmaster to the client port
-     * @param reload makes mfsmaster apply either change
+     * @param reload makes mfsmaster apply the change of {@code replication} or {@code clientPort}
      */
     public void start(
             InheritedState inherited,
@@ -496,7 +496,11 @@ public final class Recovery implements AutoCloseable {
         return Stream.concat(established.stream(), awaited.stream()).toList();
     }
 
-    /** See {@link RecoveryPolicy#unresolvedOutage}. */
+    /**
+     * Returns the time that the next leader must add to the length of the outage if this master fails now, because
+     * clients are still retrying requests from the previous outage. Returns zero if the proxy is not running. See
+     * {@link RecoveryPolicy#unresolvedOutage}.
+     */
     public Duration unresolvedOutage() {
         return running.flatMap(Running::loop).map(ProxyLoop::unresolvedOutage).orElse(Duration.ZERO);
     }

@@ -32,8 +32,11 @@ final class UnverifiedChunks {
     private int logged;
 
     /**
+     * Creates the reporter of unverified chunk operations; {@link #run} starts it.
+     *
      * @param unverified the chunk operations for which this takeover could not learn whether they were executed
-     * @param earlierUnverified whether a recent takeover had such operations too, whose chunks may still be missing
+     * @param earlierUnverified whether a recent takeover also had unverified chunk operations, whose chunks may still
+     *     be missing
      */
     UnverifiedChunks(VirtualIp virtualIp, List<Unverified> unverified, boolean earlierUnverified) {
         this.earlierUnverified = earlierUnverified;
@@ -42,7 +45,8 @@ final class UnverifiedChunks {
     }
 
     /**
-     * Logs the operations with the paths of their files, and then polls mfsmaster until no chunk is missing.
+     * Logs the unverified chunk operations with the paths of their files, and then polls mfsmaster until no chunk is
+     * missing.
      *
      * @param registered tests whether registration has finished
      * @param closed released when the node stops serving
@@ -83,7 +87,11 @@ final class UnverifiedChunks {
         return false;
     }
 
-    /** Returns a message without file names, because the status is served without authentication. */
+    /**
+     * Returns a message with the number of chunks that have no valid copy, and with the unverified chunk operations
+     * that may be the cause; empty if no chunk is missing. The message has no file names, because the status is served
+     * without authentication.
+     */
     Optional<String> problem() {
         long missing = missingChunks;
         if (missing == 0) {
