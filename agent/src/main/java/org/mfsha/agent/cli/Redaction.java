@@ -73,8 +73,8 @@ final class Redaction {
     }
 
     /**
-     * Replaces the lines of a journal in the format {@code short-iso} that would be masked completely with their
-     * number.
+     * Removes mfsmaster's messages, which would be masked completely, from a journal in the format {@code short-iso}.
+     * The result states how many lines were removed.
      */
     static String withoutMasterMessages(String journal) {
         List<String> kept =

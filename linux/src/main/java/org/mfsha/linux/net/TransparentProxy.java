@@ -26,8 +26,8 @@ import org.mfsha.linux.NativeFunction;
 
 /**
  * Provides the sockets of the recovery proxy: an ordinary listener on the client port, and connections from the
- * clients' own addresses to mfsmaster's private port (ip(7), IP_TRANSPARENT). It also lends both ports to the tests
- * that run between takeovers.
+ * clients' own addresses to mfsmaster's private port (ip(7), IP_TRANSPARENT). Between takeovers, the agent's
+ * readiness checks use this class to listen on both ports, to learn whether the host's firewall admits clients.
  *
  * <p>Needs CAP_NET_ADMIN, CAP_NET_BIND_SERVICE, Linux 4.19, and the Java option
  * {@code --add-exports=java.base/sun.nio.ch=ALL-UNNAMED}. Thread-safe.

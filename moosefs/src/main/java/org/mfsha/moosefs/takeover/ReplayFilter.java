@@ -351,7 +351,8 @@ public final class ReplayFilter {
     }
 
     /**
-     * Rewrites the whole file. The entries up to {@code lastAccepted} have been processed, and all before it replay.
+     * Rewrites a changelog so that the entries that mfsmaster would reject are masked. The filter has already processed
+     * the entries up to version {@code lastAccepted}, and those before that version need no masking.
      */
     private void rewrite(Path changelog, long lastAccepted, boolean lastReplays, Observer observer) throws IOException {
         Path temporary = changelog.resolveSibling("masking.tmp"); // No reader can mistake this name for a changelog.
