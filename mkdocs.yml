@@ -15,6 +15,7 @@ nav:
   - Home: README.md
   - Contents: docs/README.md
   - docs/quick-start.md
+  - docs/faq.md
   - How-to guides:
       - docs/how-to/operations.md
       - docs/how-to/troubleshooting.md
@@ -35,6 +36,7 @@ nav:
       - CHANGELOG.md
       - docs/reference/platforms.md
       - docs/reference/sizing.md
+      - docs/reference/host-changes.md
       - docs/reference/readiness.md
       - docs/reference/moosefs-defects.md
       - docs/benchmarks.md

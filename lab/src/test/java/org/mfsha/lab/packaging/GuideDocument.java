@@ -18,32 +18,52 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
     private static final String CHAPTER = "## ";
 
     static GuideDocument read(String name) {
-        List<String> lines = lines(name);
+        return parse(name, lines(name));
+    }
+
+    /** Reads a document of an earlier release. Up to 0.2.0, the opening fence named the hosts. */
+    static GuideDocument readReleased(String name) {
+        return parse(
+                name,
+                lines(name).stream()
+                        .flatMap(
+                                line -> (line.replaceFirst("^( *)```sh on (.*)", "$1```sh\n$1# On $2:") + "\n").lines())
+                        .toList());
+    }
+
+    private static GuideDocument parse(String name, List<String> lines) {
         List<CodeBlock> blocks = new ArrayList<>();
         String chapter = "";
+        String section = "";
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
-            if (line.startsWith(CHAPTER)) {
-                chapter = line.substring(CHAPTER.length());
+            if (line.startsWith("#")) {
+                section = line.replaceFirst("#+ ", "");
+                chapter = line.startsWith(CHAPTER) ? section : chapter;
             } else if (line.strip().startsWith(FENCE)) {
                 int indent = line.indexOf(FENCE);
                 List<String> text = lines.subList(i + 1, lines.size()).stream()
                         .takeWhile(each -> !each.strip().equals(FENCE))
                         .map(each -> each.substring(Math.min(indent, each.length())))
                         .toList();
-                blocks.add(new CodeBlock(i + 1, chapter, line.substring(indent + FENCE.length()), text));
+                blocks.add(new CodeBlock(i + 1, chapter, section, line.substring(indent + FENCE.length()), text));
                 i += text.size() + 1;
             }
         }
         return new GuideDocument(name, List.copyOf(blocks));
     }
 
-    /** Returns the commands under a level-2 heading, in order. */
+    /** Returns the commands under a level-2 heading, in order, except those of separate blocks. */
     List<Step> steps(String chapter) {
         return blocks.stream()
-                .filter(block -> block.chapter().equals(chapter))
+                .filter(block -> block.chapter().equals(chapter) && !block.isSeparate())
                 .flatMap(block -> block.steps(Hosts.NAMES).stream())
                 .toList();
+    }
+
+    /** Returns the blocks between a heading of any level and the next heading, including separate blocks. */
+    List<CodeBlock> section(String heading) {
+        return blocks.stream().filter(block -> block.section().equals(heading)).toList();
     }
 
     private static List<String> lines(String name) {

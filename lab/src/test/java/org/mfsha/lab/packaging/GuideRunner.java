@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.mfsha.lab.system.Commands;
 
 /** Runs the commands of a {@link GuideDocument} on the hosts, as an operator would. Not thread-safe. */
@@ -24,7 +25,7 @@ final class GuideRunner {
     /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
     private static final Pattern READ_ONLY_COMMANDS =
             Pattern.compile("(?:mfsha (?:status|doctor|history|archive list|member list|switchover --dry-run)"
-                    + "|systemctl status|curl)\\b.*");
+                    + "|systemctl status|curl|mfscli)\\b.*");
 
     private static final String LIST_ALARMS = """
             systemctl --failed --no-legend
@@ -124,20 +125,31 @@ final class GuideRunner {
         while (true) {
             Commands.Result result = hosts.machine(host)
                     .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
-            Optional<String> failure =
-                    step.firstMissingLine(result.output()).map(line -> "expected output is missing: " + line);
-            if (failure.isEmpty()
-                    && command.matches(".*mfsha (init|join).*")
-                    && result.output().matches("(?s).*\n(WARNING|CRITICAL) .*")) {
-                failure = Optional.of("the setup reports a finding");
-            }
-            if (failure.isEmpty() && step.expectedOutput().isEmpty() && result.exit() != 0) {
-                failure = Optional.of("the command failed");
-            }
+            Optional<String> failure = deviation(step, result);
             if (failure.isEmpty() || !isReadOnly(step) || System.nanoTime() > deadline) {
+                System.out.println("[root@" + host + " ~]# " + command + "\n" + result.output());
                 return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
                         + "\n" + reason + "\n" + result.output());
             }
         }
+    }
+
+    private static Optional<String> deviation(Step step, Commands.Result result) {
+        Optional<String> missing = step.firstMissingLine(result.output());
+        if (missing.isPresent()) {
+            return Optional.of("expected output is missing: " + missing.get());
+        }
+        if (step.command().matches(".*mfsha (init|join).*")
+                && countFindings(result.output().lines()) > countFindings(step.expectedOutput().stream())) {
+            return Optional.of("the setup reports a finding");
+        }
+        if (step.expectedOutput().isEmpty() && result.exit() != 0) {
+            return Optional.of("the command failed");
+        }
+        return Optional.empty();
+    }
+
+    private static long countFindings(Stream<String> lines) {
+        return lines.filter(line -> line.matches("(WARNING|CRITICAL) .*")).count();
     }
 }

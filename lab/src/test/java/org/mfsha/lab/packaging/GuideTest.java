@@ -29,6 +29,8 @@ final class GuideTest {
             strings = {
                 "README.md",
                 "docs/quick-start.md",
+                "docs/faq.md",
+                "docs/reference/host-changes.md",
                 "docs/how-to/operations.md",
                 "docs/how-to/troubleshooting.md",
                 "docs/how-to/networks.md",
@@ -51,6 +53,26 @@ final class GuideTest {
                         .isTrue();
             }
         }
+    }
+
+    @Test
+    void hostsAreTakenOnlyFromTextThatARendererShows() {
+        var visible = new CodeBlock(1, "", "", "sh", List.of("# On m2 and w1:", "true"));
+        var hidden = new CodeBlock(1, "", "", "sh on m2 and w1", List.of("true"));
+
+        assertThat(visible.steps(Hosts.NAMES)).containsExactly(new Step(3, List.of("m2", "w1"), "true", List.of()));
+        assertThat(hidden.isRunnable()).isFalse();
+    }
+
+    @Test
+    void everySeparateBlockIsInASectionThatTheLabTestNames() throws Exception {
+        String test = Files.readString(Path.of(
+                System.getProperty("mfsha.root"), "lab/src/test/java/org/mfsha/lab/packaging/GuideLabTest.java"));
+        assertThat(GuideLabTest.GUIDE.stream()
+                        .flatMap(document -> document.blocks().stream())
+                        .filter(CodeBlock::isSeparate))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(test).contains('"' + block.section() + '"'));
     }
 
     @Test
