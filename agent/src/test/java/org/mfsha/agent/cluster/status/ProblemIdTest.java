@@ -8,11 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.config.ResultId;
@@ -25,9 +22,6 @@ final class ProblemIdTest {
 
     /** Matches a third-level heading and the text up to the next heading. */
     private static final Pattern ENTRY = Pattern.compile("(?ms)^### (\\S+)$(.*?)(?=^#|\\z)");
-
-    private static final Pattern CLASSIFICATION = Pattern.compile("\\s*\\*([^*]+)\\.\\* ");
-    private static final Set<Enum<?>> DEFAULTS = Set.of(Impact.MINOR, Scope.LOCAL);
 
     private static List<MatchResult> entries() throws IOException {
         return ENTRY.matcher(Files.readString(PAGE)).results().toList();
@@ -43,18 +37,24 @@ final class ProblemIdTest {
     }
 
     @Test
-    void eachEntryStatesImpactAndScopeOfTheTableAndARemedy() throws IOException {
+    void eachEntryStatesSeverityAndScopeOfTheTableAndCausesAndARemedy() throws IOException {
         for (MatchResult entry : entries()) {
             ProblemId id =
                     ProblemId.valueOf(entry.group(1).toUpperCase(Locale.ROOT).replace('-', '_'));
-            String expected = Stream.<Enum<?>>of(id.impact(), id.scope())
-                    .filter(value -> !DEFAULTS.contains(value))
-                    .map(RecordJson::label)
-                    .collect(Collectors.joining(", "));
-            Matcher stated = CLASSIFICATION.matcher(entry.group(2));
+            String severity = id.impact() == Impact.MINOR
+                    ? "warning"
+                    : "critical, because [^(]+ \\(`" + RecordJson.label(id.impact()) + "`\\)";
+            String scope = switch (id.scope()) {
+                case LOCAL, DOCTOR -> "each node that detects it.";
+                case SHARED -> "all nodes.";
+                case DEGRADATION -> "all nodes; the affected node is";
+            };
 
-            assertThat(stated.lookingAt() ? stated.group(1) : "").as(id.label()).isEqualToIgnoringCase(expected);
-            assertThat(entry.group(2)).as(id.label()).contains("**Remedy:** ");
+            assertThat(entry.group(2).replaceAll("\\s+", " "))
+                    .as(id.label())
+                    .containsPattern("Severity:\\*\\* " + severity + "\\.")
+                    .contains("**Severity:** " + RecordJson.label(id.severity()))
+                    .contains("**Listed on:** " + scope, "**Usual causes:** ", "**Remedy:** ");
         }
     }
 
@@ -95,15 +95,5 @@ final class ProblemIdTest {
             }
         }
         return content.toString();
-    }
-
-    @Test
-    void documentationStatesTheSeverityOfEachImpact() {
-        Stream.of(ProblemId.values())
-                .filter(id -> id.scope() != Scope.DOCTOR)
-                .forEach(id -> assertThat(PAGE)
-                        .content()
-                        .containsPattern("\\| %s \\|.*\\| %s \\|"
-                                .formatted(RecordJson.label(id.impact()), RecordJson.label(id.severity()))));
     }
 }
