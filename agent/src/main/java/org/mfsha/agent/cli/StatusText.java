@@ -85,10 +85,11 @@ public final class StatusText {
     }
 
     private String leaderLine(Status status) {
-        String lease = status.leader().equals(Optional.of(status.node()))
-                        && status.pause().isEmpty()
-                ? ", lease expires in " + status.leaseRemainingMillis() + " ms"
-                : "";
+        // A valid lease is not shown: it always ends within a fraction of a second, which would look like an alarm.
+        boolean expired = status.leader().equals(Optional.of(status.node()))
+                && status.pause().isEmpty()
+                && status.leaseRemainingMillis() <= 0;
+        String lease = expired ? ", not serving until its lease is renewed" : "";
         return status.leader()
                 .map(leader -> "Leader:     " + style.ok(leader) + ", epoch " + status.epoch() + lease)
                 .or(() -> firstLeaderLine(status))

@@ -100,7 +100,7 @@ final class StatusTest {
     @Test
     void rendersLeaderNodesTakeoverAndProblems() {
         assertThat(StatusText.render(status(Optional.of("m1")))).isEqualTo("""
-                Leader:     m1, epoch 4, lease expires in 412 ms
+                Leader:     m1, epoch 4
                 Virtual IP: 10.77.0.100/24 on m1
                 In sync:    none; replication is asynchronous
 
@@ -114,6 +114,17 @@ final class StatusTest {
                 Problems:
                   - [config-drift] mfsexports.cfg differs between m1 and m2
                 """);
+    }
+
+    @Test
+    void leaderLineMentionsTheLeaseOnlyWhenItHasExpired() {
+        String json = JSON.std.asString(RecordJson.toMap(status(Optional.of("m1"))));
+        Status expired = RecordJson.read(
+                Status.class,
+                JSON.std.anyFrom(json.replaceFirst("\"leaseRemainingMillis\":\\d+", "\"leaseRemainingMillis\":0")));
+
+        assertThat(StatusText.render(expired))
+                .startsWith("Leader:     m1, epoch 4, not serving until its lease is renewed\n");
     }
 
     @Test
