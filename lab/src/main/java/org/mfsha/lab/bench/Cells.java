@@ -2,6 +2,7 @@ package org.mfsha.lab.bench;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -36,6 +37,7 @@ final class Cells {
             losses("partition", "--partitions", true, 2),
             losses("host-loss", "--hosts", false, LOSS_TRIALS),
             new Cell("overhead", "overhead", TRIALS, 70, Map.of(), (runner, _) -> runner.overhead()),
+            new Cell("applications", "applications", TRIALS, 70, Map.of(), (runner, _) -> runner.applications()),
             new Cell(
                     "protection-5m",
                     "protection",
@@ -85,7 +87,13 @@ final class Cells {
                     site("site-" + system + "-service", system, "HOST_LOST_WITH_SERVICE", 0.05, 1)))
             .toList();
 
-    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE)
+    /** The jobs of {@link #SITE} under the other faults that guarantees.md lists. */
+    private static final List<Cell> FAULTS = Stream.of(
+                    "MASTER_KILLED", "MASTER_HUNG", "AGENT_KILLED", "CABLE_PULLED", "STANDBY_LOST")
+            .map(Cells::fault)
+            .toList();
+
+    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE, FAULTS)
             .flatMap(List::stream)
             .toList();
 
@@ -195,6 +203,16 @@ final class Cells {
                 (int) Math.max(180, 60 * minutes + 45),
                 Map.of("system", system, "faults", faults, "minutes", minutes),
                 (runner, trial) -> runner.site(system.equals("plain"), faults, minutes, trial));
+    }
+
+    private static Cell fault(String kind) {
+        return new Cell(
+                "fault-" + kind.toLowerCase(Locale.ROOT).replace('_', '-'),
+                "fault",
+                1,
+                100,
+                Map.of("system", "mfsha", "faults", kind, "minutes", 1),
+                (runner, trial) -> runner.site(false, kind, 1, trial));
     }
 
     private static Cell demo(long files) {

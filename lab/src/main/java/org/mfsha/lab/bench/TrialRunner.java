@@ -38,6 +38,7 @@ import tools.jackson.jr.ob.JSON;
 public final class TrialRunner extends Experiment {
     private RecoverySeries series;
     private Optional<OverheadTrial> overhead = Optional.empty();
+    private Optional<ApplicationTrial> applications = Optional.empty();
 
     /** Serves requests until the input ends. */
     public static void main(String[] arguments) {
@@ -195,6 +196,17 @@ public final class TrialRunner extends Experiment {
             overhead = Optional.of(new OverheadTrial(plain.lab(), mfsha.lab()));
         }
         return overhead.get().run();
+    }
+
+    /** All trials of a process share their clusters, as those of {@link #overhead} do. */
+    Result applications() throws IOException, InterruptedException, TimeoutException {
+        if (applications.isEmpty()) {
+            LabCleanup plain = guard(
+                    Lab.up(nextCluster().asBare().withHosts(1, 0, 2, 1).withMetaloggers(1)), "applications-plain");
+            LabCleanup mfsha = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 1)), "applications-mfsha");
+            applications = Optional.of(ApplicationTrial.prepare(plain.lab(), mfsha.lab(), output()));
+        }
+        return applications.get().run();
     }
 
     private LabCleanup guard(Lab lab, String name) {
