@@ -182,6 +182,10 @@ class GuideLabTest {
         hosts.awaitSteadyState();
         shell("m2", "systemctl stop mfsha");
         shell("w1", "mkdir /mnt/mfs/only-on-m1");
+        Await.until(
+                "the witness to persist an in-sync set without m2",
+                Hosts.TIMEOUT,
+                () -> !shell("w1", "cat /var/lib/mfsha/in-sync").contains("m2"));
         hosts.crash("m1");
         shell("m2", "systemctl start mfsha");
 

@@ -114,10 +114,6 @@ class ReleaseUpgradeLabTest {
         run(OPERATIONS, steps.subList(1, steps.size()));
         checkPlannedStep("the guide's last steps", "m1", 5);
 
-        // The changelog recommends this setting, which the quick start of 0.1.0 lacks.
-        for (String host : List.of("m2", "w1")) {
-            hosts.machine(host).run("sh", "-c", "echo 'HDD_FSYNC_BEFORE_CLOSE = 1' >>/etc/mfs/mfschunkserver.cfg");
-        }
         assertThat(runner.alarms(CHAPTER)).isEmpty();
         assertThat(hosts.machine("w1").run("cat", "/mnt/other/existing")).isEqualTo("existing");
     }
