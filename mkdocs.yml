@@ -14,6 +14,7 @@ markdown_extensions:
 nav:
   - Home: README.md
   - Contents: docs/README.md
+  - docs/demo.md
   - docs/quick-start.md
   - docs/faq.md
   - How-to guides:

@@ -9,7 +9,7 @@ RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site",
+        "site", "fault", "applications",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -19,6 +19,7 @@ TURNS = {"operations_per_second": [int], "operations": int, "cpu_ms": {str: int}
 LOAD = {"operation": {"read", "change"}, "connections": int, "plain": TURNS, "mfsha": TURNS}
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
+PROGRAMS = {"extract": int, "read": int, "remove": int}
 RESULTS = {
     "stall": STALL,
     "converged": STALL,
@@ -29,11 +30,14 @@ RESULTS = {
     "protection": {"measured": {str: NUMBER}},
     "retry-errors": {"failed_jobs": [int]},
     "site": {"rounds": [SITE_ROUND]},
+    "fault": {"rounds": [SITE_ROUND]},
+    "applications": {"entries": int, "turns_ms": [{"plain": PROGRAMS, "mfsha": PROGRAMS}]},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure"}}]},
 }
 PARAMETERS = {
     "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
-    "sizes": {"files": int}, "retry-errors": {"jobs": int}, "site": {"system": {"mfsha", "plain"}},
+    "sizes": {"files": int}, "retry-errors": {"jobs": int},
+    "site": {"system": {"mfsha", "plain"}}, "fault": {"system": {"mfsha"}},
 }
 DEMO_EXCERPT = re.compile(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", re.M | re.S)
 

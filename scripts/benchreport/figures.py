@@ -24,6 +24,11 @@ def middle(values):
     return median(values)
 
 
+def slowest(fault, prefix):
+    """Returns the slowest operation after one fault, in milliseconds, of the jobs whose names start with `prefix`."""
+    return max((ms for job, ms in fault["slowest_ms"].items() if job.startswith(prefix)), default=0)
+
+
 class Data:
     """Gives access to all raw data. Its methods raise NoData for anything that has not been measured."""
 
@@ -47,6 +52,19 @@ class Data:
         """Returns one load of the overhead cell from each trial."""
         loads = (load for trial in self.cell("overhead").values("loads") for load in trial)
         return [load for load in loads if (load["operation"], load["connections"]) == (operation, connections)]
+
+    def rounds(self, system, fault):
+        """Returns all rounds of the site's jobs in which one kind of fault was injected into one system."""
+        cells = [cell for cell in self.of_kind("site") + self.of_kind("fault") if cell.parameters["system"] == system]
+        rounds = [each for cell in cells for trial in cell.values("rounds") for each in trial if each["fault"] == fault]
+        if not rounds:
+            raise NoData
+        return rounds
+
+    def application_speeds(self, program):
+        """Returns for each trial the median of a program's speed with mfsha, in percent of that with plain MooseFS."""
+        trials = self.cell("applications").values("turns_ms")
+        return [median(100 * turn["plain"][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
 
     def text(self, name):
         if not (self.docs / name).exists():
@@ -149,10 +167,21 @@ class Figures:
         appends = (each for each in records if each.get("worst_operation", "").startswith("APPEND"))
         return f"{seconds(middle(each['worst_operation_ms'] for each in appends))} s"
 
-    def chaos_stall(self, fault):
-        """The median stall for a fault of `make chaos`, with the number of rounds that injected it."""
-        step = self._data.summary("chaos.json")["steps"][fault]
-        return f"{seconds(step['worst_operation_ms']['median'])} s ({step['runs']})"
+    def wait(self, system, fault, job=""):
+        """The median, over the faults of one kind, of the slowest operation of the jobs whose names start with `job`."""
+        rounds = self._data.rounds(system, fault)
+        if any(each["hung"] for each in rounds):
+            raise ValueError("an operation did not end, so the median would hide the worst case")
+        return f"{seconds(median(slowest(each, job) for each in rounds))} s"
+
+    def harmed(self, system, fault, harm):
+        """The number of faults after which data was `lost`, or an application got `errors`, and that of all faults."""
+        rounds = self._data.rounds(system, fault)
+        return f"{sum(bool(each[harm]) for each in rounds)} of {len(rounds)}"
+
+    def application_speed(self, program):
+        """The speed of a program with mfsha, in percent of its speed with plain MooseFS in the same turn."""
+        return f"{median(self._data.application_speeds(program)):.0f} %"
 
     def count(self, file, *keys):
         """The integer, or the length of the list, at a path of keys in FILE.json."""

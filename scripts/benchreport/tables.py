@@ -3,7 +3,7 @@ from statistics import median
 
 from . import registration
 from .cells import DEMO_EXCERPT, NoData
-from .figures import CHUNK_COPIES, Figures, middle, seconds
+from .figures import CHUNK_COPIES, Figures, middle, seconds, slowest
 
 TARGET_FILES, TARGET_MS = 10_000_000, 2000
 SITE_COLUMNS = {
@@ -118,6 +118,16 @@ def overhead(data):
     return table(headers, [overhead_row(data, kind, count) for kind in ("read", "change") for count in (1, 32)])
 
 
+def applications(data):
+    turns = [turn for trial in data.cell("applications").values("turns_ms") for turn in trial]
+    rows = []
+    for program, command in {"extract": "`tar --extract`", "read": "`tar --compare`", "remove": "`rm -r`"}.items():
+        speeds = data.application_speeds(program)
+        times = (seconds(median(turn[system][program] for turn in turns)) for system in ("plain", "mfsha"))
+        rows.append([command, *times, f"{median(speeds):.0f} %", f"{min(speeds):.0f} to {max(speeds):.0f} %"])
+    return table(["program", "plain, seconds", "mfsha, seconds", "speed with mfsha", "range of the trials"], rows)
+
+
 def median_size(trials, name):
     values = [trial[name] for trial in trials if name in trial]
     return f"{median(values):,.1f}" if values else "-"
@@ -148,10 +158,6 @@ def losses(data):
         for cell in data.of_kind("losses")
     ]
     return table(["cell", "faults", *counts.values(), "aborted runs"], rows)
-
-
-def slowest(fault, prefix):
-    return max((ms for job, ms in fault["slowest_ms"].items() if job.startswith(prefix)), default=0)
 
 
 def site(data):
@@ -209,4 +215,5 @@ def demo_output(data):
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
+    "applications": applications,
 }

@@ -286,6 +286,38 @@ class ReportIT {
     }
 
     @Test
+    void applicationSpeedComparesTheTwoSystemsWithinEachTurn() throws Exception {
+        Files.writeString(readme, "<!-- applications -->\n<!-- end -->\n");
+        String turn = "{'plain': {'extract': %d, 'read': 1, 'remove': 1}, "
+                + "'mfsha': {'extract': %d, 'read': 1, 'remove': 1}}";
+        String turns =
+                String.join(",", turn.formatted(1000, 2000), turn.formatted(2000, 8000), turn.formatted(3000, 3000));
+        append("applications", record("applications", "applications", "{'entries': 9, 'turns_ms': [" + turns + "]}"));
+        assertThat(report()).contains("| `tar --extract` | 2.0 | 3.0 | 50 % |");
+    }
+
+    @Test
+    void waitAndHarmCoverOnlyTheNamedFaultAndJob() throws Exception {
+        Files.writeString(readme, """
+                <span data-figure="wait mfsha master-hung unrelated"></span>
+                <span data-figure="wait mfsha master-hung"></span>
+                <span data-figure="harmed mfsha master-hung lost"></span>
+                """);
+        String round = "{'fault': '%s', 'hung': false, 'lost': %d, 'damaged_chunks': 0, 'errors': {}, "
+                + "'slowest_ms': {'unrelated-m1': %d, 'data': 9000}}";
+        String rounds = String.join(
+                ",",
+                round.formatted("master-hung", 4, 1000),
+                round.formatted("master-hung", 0, 3000),
+                round.formatted("host-lost", 1, 7000));
+        append(
+                "fault",
+                record("fault", "fault", "{'rounds': [" + rounds + "]}")
+                        .replace("\"files\"", "\"system\": \"mfsha\", \"files\""));
+        assertThat(report()).contains(">2.0 s<", ">9.0 s<", ">1 of 2<");
+    }
+
+    @Test
     void sizesAreShownOnceTheyAreMeasured() throws Exception {
         Files.writeString(readme, "<!-- resources -->\n<!-- end -->\n");
         append("overhead", overheadTrial());

@@ -28,6 +28,7 @@ final class GuideTest {
     @ValueSource(
             strings = {
                 "README.md",
+                "docs/demo.md",
                 "docs/quick-start.md",
                 "docs/faq.md",
                 "docs/reference/host-changes.md",

@@ -93,7 +93,7 @@ final class Inbox {
 
     /** Checks a removal before the master executes it. */
     void removing(int inode, Connection connection) {
-        // See docs/reference/limitations.md. With asynchronous replication, the changelog may lack the removal.
+        // See docs/design/recovery.md. With asynchronous replication, the changelog may lack the removal.
         long snapshots = simulation.counters.getOrDefault("snapshots", 0L);
         boolean excused = !simulation.settings.synchronous()
                 || (consumer.wasCutOff() && !connection.isProxied())

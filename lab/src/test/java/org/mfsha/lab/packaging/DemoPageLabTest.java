@@ -12,13 +12,12 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 
 /**
- * Runs the README's lab commands in the source checkout, as a new user would. {@link GuideTest} checks that its other
- * commands are run elsewhere.
+ * Runs the lab commands of docs/demo.md in the source checkout, as a new user would.
  */
 @Tag("long")
 @RequiresLab
 @Timeout(120)
-class ReadmeLabTest {
+class DemoPageLabTest {
     private final String lab = TestLabs.uniqueName();
 
     /** Runs a command with a unique lab name, because a lab with the default name may already exist. */
@@ -34,8 +33,8 @@ class ReadmeLabTest {
     }
 
     @Test
-    void readmeCommandsCreateAndRemoveDemoCluster() throws Exception {
-        List<Step> steps = GuideDocument.read("README.md").blocks().stream()
+    void commandsCreateAndRemoveDemoCluster() throws Exception {
+        List<Step> steps = GuideDocument.read("docs/demo.md").blocks().stream()
                 .flatMap(block -> block.steps(List.of()).stream())
                 .filter(step -> step.hosts().contains(CodeBlock.CHECKOUT) && !step.isMakeTarget())
                 .toList();
