@@ -248,8 +248,8 @@ final class StatusCollector {
 
     /**
      * Returns a problem for each node that has reported that the virtual IP does not reply. This applies during
-     * {@code mfsha pause}, while the leader's agent is unreachable. These reports would otherwise not be listed, because
-     * the status shows no degradations for an unreachable node.
+     * {@code mfsha pause}, while the leader's agent is unreachable. These reports would otherwise not be listed,
+     * because the status shows no degradations for an unreachable node.
      */
     private List<Problem> silenceOf(String leader, List<NodeStatus> nodes) {
         if (nodes.stream().anyMatch(node -> node.name().equals(leader) && node.reachable())) {

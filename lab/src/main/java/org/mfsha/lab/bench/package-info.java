@@ -7,7 +7,8 @@
  *
  * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
  * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's,
- * {@code ApplicationTrial} does the same for programs on a mount, and {@code Sizes} measures the resources that mfsha needs.
+ * {@code ApplicationTrial} does the same for programs on a mount, and {@code Sizes} measures the resources that mfsha
+ * needs.
  *
  * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure
  * it. {@code MfshaSystem} runs two candidates and a witness. {@code ScriptedSystem} is the traditional setup; its

@@ -10,8 +10,8 @@ import java.util.Set;
  * @param rolledBack the operations whose new chunks the entries remove from their files
  * @param emptyChunks the chunks that were allocated for a hole or at the end of a file, and that no chunkserver may
  *     have created
- * @param unverified the operations that may have left a chunk without a valid copy, or whose rollback may have aborted a
- *     client's write
+ * @param unverified the operations that may have left a chunk without a valid copy, or whose rollback may have aborted
+ *     a client's write
  */
 public record ChunkResolution(
         List<String> entries, List<RolledBack> rolledBack, Set<Long> emptyChunks, List<Unverified> unverified) {
