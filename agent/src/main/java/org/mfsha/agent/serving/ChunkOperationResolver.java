@@ -71,6 +71,10 @@ final class ChunkOperationResolver {
         ChunkResolution resolution = ChunkResolution.NONE;
         if (check.operations().stream().anyMatch(check::isInDoubt)) {
             Duration limit = MIN_SEARCH_TIME.plus(standby.loadTime().multipliedBy(SEARCH_TIME_FACTOR));
+            LOG.log(
+                    Level.INFO,
+                    "examining chunk operations that no chunkserver has confirmed; clients wait for at most {0} s",
+                    limit.toSeconds());
             resolution = resolve(check, standby.metadata(launcher), limit, isLeader, phases);
             standby.resolved(resolution);
             resolution
