@@ -407,7 +407,7 @@ class LostChunkCommandsLabTest {
         for (String candidate : cluster.candidates()) {
             total += cluster.log(candidate)
                     .lines()
-                    .filter(line -> line.contains("confirmed: ROLLBACK"))
+                    .filter(line -> line.contains("with the changelog entry ROLLBACK"))
                     .count();
         }
         System.out.println(total + " lost duplications were rolled back in " + ROUNDS + " rounds");
