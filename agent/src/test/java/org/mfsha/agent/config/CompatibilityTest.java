@@ -37,21 +37,25 @@ import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.InSyncFile;
 import org.mfsha.agent.storage.SessionNumber;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.DurableFile;
 import tools.jackson.jr.ob.JSON;
 
 /**
  * Checks the promises of docs/reference/compatibility.md against the data in {@code src/test/resources/releases}. Never
  * change that data. To add a release, start a lab, write a file, apply new exports, switch over twice, verify m2, put
- * it into maintenance mode, and save the same files from m2 as for the preceding release.
+ * it into maintenance mode, and save the same files from m2 as for the preceding release. Write the files that this
+ * does not produce with the classes that read them here.
  */
 @ParameterizedClass
-@ValueSource(strings = {"0.1.0", "0.2.0"})
+@ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0"})
 final class CompatibilityTest {
     private final Path release;
 
@@ -94,6 +98,11 @@ final class CompatibilityTest {
         for (String name : List.of("moosefs-config-version", "settings-version")) {
             String version = DurableFile.read(data.resolve(name)).orElseThrow().getFirst();
             assertThat(SharedConfig.generation(Long.parseLong(version))).isEqualTo(1);
+        }
+        if (Files.exists(data.resolve("dissolved"))) { // These files are new in 0.3.0.
+            assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
+            assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
+            assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
         }
         assertThat(SessionNumber.next(data)).isGreaterThan(1);
         assertThat(TakeoverHistory.open(data).all()).hasSize(3);
