@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.ChangelogOperation.OnSessions;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -22,7 +23,8 @@ import org.mfsha.moosefs.wire.MooseConstants;
  *
  * <p>MooseFS 4 logs when a session disconnects and reconnects. MooseFS 3 logs only the former (sessions.c,
  * sessions_disconnection and sessions_attach_session, 3.0.117), so a session counts as disconnected only if the
- * master's list of connected sessions has recently confirmed that.
+ * master's list of connected sessions has recently confirmed that, and the session has opened no file since it
+ * disconnected.
  *
  * <p>Unrecognized entries: renewing a deleted session aborts the replay, whereas omitting a session makes its client
  * lose its open files unless it reconnects within ten seconds. The names of all session operations start with SES. An
@@ -101,6 +103,9 @@ final class SessionTracker implements Tracker {
             case DISCONNECT -> put(entry.number(0), exportOf(entry.number(0)), entry.timestampSeconds());
             case DELETE -> sessions.remove(entry.number(0));
             case NONE, SKIP_ID -> {}
+        }
+        if (!logsReconnections && entry.operation().onOpenFiles() == OnOpenFiles.OPEN) {
+            sessions.computeIfPresent(entry.number(0), (_, session) -> new Session(session.export, CONNECTED));
         }
     }
 

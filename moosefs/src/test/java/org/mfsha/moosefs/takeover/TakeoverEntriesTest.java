@@ -65,6 +65,17 @@ class TakeoverEntriesTest {
     }
 
     @Test
+    void sessionOfMooseFs3ThatOpensFileAfterTheListIsConnected() throws Exception {
+        TakeoverEntries planner = plannerAfter(sessions(1, 2, 3), "900|SESDISCONNECTED(1)", "900|SESDISCONNECTED(2)");
+        planner.onConnectedSessions(Set.of(3L), 990);
+        planner.accept(new ChangelogEntry(planner.nextVersion(), "995|ACQUIRE(1,5)"));
+
+        var plan = planner.plan(planner.nextVersion(), NOW, LostTail.NONE, true);
+
+        assertThat(plan.mounts().disconnectedFor()).containsOnlyKeys(2L);
+    }
+
+    @Test
     void ignoresOutdatedListOfConnectedSessions() throws Exception {
         TakeoverEntries planner = plannerAfter(sessions(1), "700|SESDISCONNECTED(1)", "900|ACCESS(1)");
         planner.onConnectedSessions(Set.of(), 750);
