@@ -154,7 +154,7 @@ final class Master {
                     .u64(1)
                     .u8(Wire.OK)
                     .packet(Wire.REGISTER + 1));
-        } else {
+        } else if (clients.contains(connection)) { // A request can be in flight when its connection is closed.
             execute(new Request(connection, packet));
         }
     }
