@@ -30,7 +30,7 @@ help: ## List the available targets
 ##@ Everyday
 
 build: setup native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
-	@ln -sfn ../native/mfsha-guard ../native/mfsha-hook-client ../native/libmfsha-synchronous.so $(HOME_DIR)/
+	@ln -sfn ../native/mfsha-guard ../native/mfsha-hook-client ../native/libmfsha-{synchronous,interposer}.so $(HOME_DIR)/
 
 demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)

@@ -8,14 +8,19 @@ HARDENED_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
 LDFLAGS ?= -fPIE -static-pie $(HARDENED_LINK)
 OUT := ../build/native
 
-all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/liblab-faults.so
+all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/libmfsha-interposer.so \
+    $(OUT)/liblab-faults.so
 
 $(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h)
 $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/control.c hook-client/hook_client.h
 
 # Loaded by the agent.
-$(OUT)/libmfsha-synchronous.so: replication/reply_queue.c replication/receiver.c replication/synchronous.h
+$(OUT)/libmfsha-synchronous.so: $(wildcard replication/*.[ch] interposer/*.h)
 $(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared $(HARDENED_LINK)
+
+# Preloaded into mfsmaster.
+$(OUT)/libmfsha-interposer.so: $(wildcard interposer/*.[ch])
+$(OUT)/libmfsha-interposer.so: LDFLAGS = -fPIC -shared -fvisibility=hidden -flto -Wl,-Bsymbolic $(HARDENED_LINK)
 
 # Used only by the lab.
 $(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c

@@ -1,65 +1,24 @@
 /*
- * libmfsha-synchronous: the latency-critical part of synchronous replication.
+ * libmfsha-synchronous: the agent's part of synchronous replication that Java cannot do, or not fast enough.
  *
- * reply_queue.c  leader: holds mfsmaster's replies in the kernel until the standbys acknowledge the preceding entries
- * receiver.c     standby: receives changelog entries for the agent and immediately acknowledges them to the leader
- *
- * The agent loads the library, runs each loop on a dedicated thread, and selects the synchronous standbys. The library
- * is written in C because waking a Java thread costs 35 to 65 microseconds of CPU time, and three wakeups are needed
- * before a client receives its reply.
+ * control.c   leader: connects to the interposer in mfsmaster's process, and accesses the memory shared with it
+ * receiver.c  standby: receives changelog entries for the agent and immediately acknowledges them to the leader. It is
+ *             written in C because waking a Java thread costs 35 to 65 microseconds of CPU time.
  *
  * On failure, functions return -1 and set errno. The caller provides all memory; the library allocates none.
  */
 #ifndef MFSHA_SYNCHRONOUS_H
 #define MFSHA_SYNCHRONOUS_H
 
+#include "../interposer/ack.h"
+#include "../interposer/shared.h"
+
 #include <arpa/inet.h>
-#include <endian.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <stdint.h>
-#include <time.h>
-
-/* An acknowledgement datagram from a standby to the leader. Both fields are big-endian. */
-struct ack {
-    uint64_t next; /* the standby has received all entries before this version */
-    uint64_t mac;  /* SipHash-2-4 of next, with the key that the leader sent over an encrypted connection */
-};
-
-static inline uint64_t rotate_left(uint64_t value, int bits) {
-    return value << bits | value >> (64 - bits);
-}
-
-static inline void sip_round(uint64_t v[4]) {
-    v[0] += v[1];
-    v[1] = rotate_left(v[1], 13) ^ v[0];
-    v[0] = rotate_left(v[0], 32);
-    v[2] += v[3];
-    v[3] = rotate_left(v[3], 16) ^ v[2];
-    v[0] += v[3];
-    v[3] = rotate_left(v[3], 21) ^ v[0];
-    v[2] += v[1];
-    v[1] = rotate_left(v[1], 17) ^ v[2];
-    v[2] = rotate_left(v[2], 32);
-}
-
-/* Returns the SipHash-2-4 (Aumasson and Bernstein, 2012) of an eight-byte message. */
-static inline uint64_t siphash24(const uint64_t key[2], uint64_t message) {
-    const uint64_t length = UINT64_C(8) << 56;
-    uint64_t v[4] = {key[0] ^ UINT64_C(0x736f6d6570736575), key[1] ^ UINT64_C(0x646f72616e646f6d),
-        key[0] ^ UINT64_C(0x6c7967656e657261), key[1] ^ UINT64_C(0x7465646279746573)};
-    for (int block = 0; block < 2; block++) {
-        uint64_t word = block == 0 ? message : length;
-        v[3] ^= word;
-        sip_round(v);
-        sip_round(v);
-        v[0] ^= word;
-    }
-    v[2] ^= 0xff;
-    for (int i = 0; i < 4; i++) {
-        sip_round(v);
-    }
-    return v[0] ^ v[1] ^ v[2] ^ v[3];
-}
+#include <sys/socket.h>
+#include <unistd.h>
 
 static inline struct sockaddr_in make_sockaddr(int address, int port) {
     return (struct sockaddr_in) {
@@ -70,12 +29,19 @@ static inline struct sockaddr_in make_sockaddr(int address, int port) {
  * Returns a UDP socket connected to one peer. The local port may be shared with another socket of this process; port 0
  * selects any free port.
  */
-int udp_connect(struct sockaddr_in local, struct sockaddr_in peer);
-
-static inline int64_t clock_nanos(clockid_t clock) {
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+static inline int udp_connect(struct sockaddr_in local, struct sockaddr_in peer) {
+    const int reuse_port = local.sin_port != 0;
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0
+        && (setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &reuse_port, sizeof reuse_port) < 0
+            || bind(fd, (const struct sockaddr *) &local, sizeof local) < 0
+            || connect(fd, (const struct sockaddr *) &peer, sizeof peer) < 0)) {
+        int error = errno;
+        close(fd);
+        errno = error;
+        return -1;
+    }
+    return fd;
 }
 
 #endif

@@ -4,10 +4,6 @@
 
 #include <stddef.h>
 
-int udp_connect(struct sockaddr_in local __attribute__((unused)), struct sockaddr_in peer __attribute__((unused))) {
-    abort(); /* Defined in reply_queue.c, and not used by the scanner. */
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     static struct receiver whole, pieces;
     memset(&whole, 0, offsetof(struct receiver, buffer));

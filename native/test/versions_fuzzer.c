@@ -1,14 +1,15 @@
-/* Fuzzes the leader's changelog scanner. Its result must not depend on how the file is split into reads. */
-#include "../replication/reply_queue.c"
+/* Fuzzes the interposer's changelog scanner. Its result must not depend on how the text is split into writes. */
+#include "../interposer/changelog.c"
 #include "check.h"
 
+struct status *status; /* Defined in agent.c, and not used by the scanner. */
+
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
-    struct changelog whole = {.at_line_start = true}, pieces = whole;
-    int64_t whole_end = 0, pieces_end = 0;
-    parse_versions(&whole, &whole_end, (const char *) input, (ssize_t) length);
+    struct scanner whole = {0}, pieces = {0};
+    scan_versions(&whole, (const char *) input, length);
     for (size_t i = 0; i < length; i++) {
-        parse_versions(&pieces, &pieces_end, (const char *) input + i, 1);
+        scan_versions(&pieces, (const char *) input + i, 1);
     }
-    CHECK(whole_end == pieces_end);
+    CHECK(whole.end == pieces.end);
     return 0;
 }

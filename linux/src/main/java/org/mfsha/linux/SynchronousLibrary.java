@@ -13,8 +13,11 @@ public final class SynchronousLibrary {
     /** The system property that overrides the path of the library. */
     public static final String PROPERTY = "mfsha.synchronous";
 
-    private static final SymbolLookup LIBRARY = SymbolLookup.libraryLookup(
-            Path.of(System.getProperty(PROPERTY, "/usr/lib/mfsha/libmfsha-synchronous.so")), Arena.global());
+    /** The absolute path of the library. */
+    public static final Path FILE = Path.of(System.getProperty(PROPERTY, "/usr/lib/mfsha/libmfsha-synchronous.so"))
+            .toAbsolutePath();
+
+    private static final SymbolLookup LIBRARY = SymbolLookup.libraryLookup(FILE, Arena.global());
 
     private SynchronousLibrary() {}
 

@@ -22,12 +22,15 @@ import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessExit;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.takeover.RejectedEntry;
 
 /**
  * Controls an mfsmaster process through its guard. Thread-safe. Commands take microseconds and never wait for a reply.
  *
- * <p>The guard's line protocol is described in {@code native/README.md}.
+ * <p>The lease is enforced twice: by the guard, which stops the process, and by the interposer inside that process,
+ * which holds its output. Each change of the lease goes to both. The guard's line protocol is described in
+ * {@code native/README.md}.
  */
 public final class GuardedMaster implements AutoCloseable {
     private static final Logger LOG = System.getLogger(GuardedMaster.class.getName());
@@ -56,6 +59,7 @@ public final class GuardedMaster implements AutoCloseable {
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Process guard;
+    private final Interposer interposer;
     private final OutputStream commands;
     private final CompletableFuture<Long> pid = new CompletableFuture<>();
     private final CompletableFuture<Void> virtualIpAdded = new CompletableFuture<>();
@@ -79,7 +83,9 @@ public final class GuardedMaster implements AutoCloseable {
         void remove() throws IOException, InterruptedException;
     }
 
-    private GuardedMaster(Process guard, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
+    private GuardedMaster(
+            Process guard, Interposer interposer, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
+        this.interposer = interposer;
         this.suspendTimeout = suspendTimeout;
         this.guard = guard;
         this.virtualIpRemover = virtualIpRemover;
@@ -89,19 +95,30 @@ public final class GuardedMaster implements AutoCloseable {
     /**
      * Takes control of a guard that has just been started.
      *
+     * @param interposer the interposer that was added to the guard's environment; it is closed with mfsmaster
      * @param log the file that mfsmaster's output is appended to
      * @param virtualIpRemover removes the virtual IP if the guard itself is killed
      */
-    static GuardedMaster attach(Process guard, Path log, VirtualIpRemover virtualIpRemover) {
-        return attach(guard, log, virtualIpRemover, SUSPEND_TIMEOUT);
+    static GuardedMaster attach(Process guard, Interposer interposer, Path log, VirtualIpRemover virtualIpRemover) {
+        return attach(guard, interposer, log, virtualIpRemover, SUSPEND_TIMEOUT);
     }
 
     /** Takes control of a guard, with a custom timeout for {@link #suspend}. */
-    static GuardedMaster attach(Process guard, Path log, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
-        var master = new GuardedMaster(guard, virtualIpRemover, suspendTimeout);
+    static GuardedMaster attach(
+            Process guard,
+            Interposer interposer,
+            Path log,
+            VirtualIpRemover virtualIpRemover,
+            Duration suspendTimeout) {
+        var master = new GuardedMaster(guard, interposer, virtualIpRemover, suspendTimeout);
         Workers.start("guard-events", master::readEvents);
         Workers.start("mfsmaster-log", () -> master.readLog(new MasterLog(log, MAX_LOG_BYTES)));
         return master;
+    }
+
+    /** Returns the interposer in mfsmaster's process, which may be inactive. This class sets its lease. */
+    public Interposer interposer() {
+        return interposer;
     }
 
     /** Waits until mfsmaster has been started and returns its process id. */
@@ -194,11 +211,13 @@ public final class GuardedMaster implements AutoCloseable {
      * nanoseconds.
      */
     public void serve(long leaseUntilNanos) {
+        interposer.extendLease(leaseUntilNanos);
         sendCommand("serve " + leaseUntilNanos);
     }
 
     /** Moves the lease deadline to a later time. */
     public void extend(long leaseUntilNanos) {
+        interposer.extendLease(leaseUntilNanos);
         sendCommand("lease " + leaseUntilNanos);
     }
 
@@ -211,6 +230,7 @@ public final class GuardedMaster implements AutoCloseable {
     public CompletableFuture<Void> shorten(long leaseUntilNanos) {
         CompletableFuture<Void> acknowledged =
                 pendingShortens.computeIfAbsent(leaseUntilNanos, _ -> new CompletableFuture<>());
+        interposer.shortenLease(leaseUntilNanos);
         sendCommand("shorten " + leaseUntilNanos);
         return CompletableFuture.anyOf(acknowledged, stopped).thenRun(() -> {});
     }
@@ -224,6 +244,7 @@ public final class GuardedMaster implements AutoCloseable {
     public CompletableFuture<Void> suspend() {
         var acknowledged = new CompletableFuture<Void>();
         pendingSuspends.add(acknowledged);
+        interposer.shortenLease(0);
         sendCommand("suspend");
         return CompletableFuture.anyOf(acknowledged, exited)
                 .orTimeout(suspendTimeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -241,6 +262,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     /** Resumes a suspended mfsmaster with a new lease deadline. */
     public void resume(long leaseUntilNanos) {
+        interposer.extendLease(leaseUntilNanos);
         sendCommand("resume " + leaseUntilNanos);
     }
 
@@ -256,6 +278,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     /** Removes the virtual IP and kills mfsmaster immediately. mfsmaster does not save its metadata. */
     public void kill() {
+        interposer.close();
         sendCommand("kill");
     }
 
@@ -440,6 +463,7 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     private void onExit(String reason) {
+        interposer.close();
         exited.complete(reason);
         stopped.complete(null);
         var exitException = new IOException(reason);

@@ -28,6 +28,7 @@ import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -98,8 +99,8 @@ public final class MasterLauncher {
 
     /** The operations of a standby that need privileges or a real mfsmaster. Unit tests replace them. */
     public interface Kernel {
-        /** Starts a guard with the given command line. */
-        Process startGuard(List<String> command) throws IOException;
+        /** Starts a guard with the given command line, whose mfsmaster loads the interposer. */
+        Process startGuard(List<String> command, Interposer interposer) throws IOException;
 
         /** Creates a gate for a changelog file; see {@link PipeGate#open}. */
         Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion) throws IOException;
@@ -108,8 +109,10 @@ public final class MasterLauncher {
         static Kernel ofThisHost() {
             return new Kernel() {
                 @Override
-                public Process startGuard(List<String> command) throws IOException {
-                    return MasterProgram.processBuilder(command).start();
+                public Process startGuard(List<String> command, Interposer interposer) throws IOException {
+                    ProcessBuilder builder = MasterProgram.processBuilder(command);
+                    interposer.addTo(builder.environment());
+                    return builder.start();
                 }
 
                 @Override
@@ -272,7 +275,24 @@ public final class MasterLauncher {
                 nodeAddress().getHostAddress()));
         command.addAll(addressOptions());
         command.addAll(List.of("--", config.master().program().toString(), "-f", "-a", "-c", cfg.toString(), "start"));
-        return GuardedMaster.attach(kernel.startGuard(command), files.log(replicaDir), this::removeStaleVirtualIp);
+        Interposer interposer = openInterposer(replicaDir);
+        try {
+            Process guard = kernel.startGuard(command, interposer);
+            return GuardedMaster.attach(guard, interposer, files.log(replicaDir), this::removeStaleVirtualIp);
+        } catch (IOException e) {
+            interposer.close();
+            throw e;
+        }
+    }
+
+    private Interposer openInterposer(Path replicaDir) {
+        MasterPorts ports = config.master().ports();
+        try {
+            return Interposer.open(files.socket(replicaDir), ports.metaloggers(), ports.chunkservers());
+        } catch (IOException e) {
+            return Interposer.inactive("could not create " + files.socket(replicaDir)
+                    + " or the memory that is shared with mfsmaster: " + e.getMessage());
+        }
     }
 
     private List<String> addressOptions() {

@@ -9,13 +9,13 @@ import java.util.stream.Stream;
 import org.mfsha.linux.gate.PipeGate;
 
 /**
- * Locates the generated configuration file, the log file and the gate directory of each replica's mfsmaster. These
- * files are stored outside the replica directory.
+ * Locates the generated configuration file, the log file, the gate directory and the interposer's socket of each
+ * replica's mfsmaster. These files are stored outside the replica directory.
  *
  * @param directory the directory that contains these files for all replicas
  */
 record RunFiles(Path directory) {
-    private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old|gate)");
+    private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old|gate|socket)");
 
     Path configuration(Path replicaDir) {
         return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".cfg");
@@ -27,6 +27,10 @@ record RunFiles(Path directory) {
 
     Path gate(Path replicaDir) {
         return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".gate");
+    }
+
+    Path socket(Path replicaDir) {
+        return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".socket");
     }
 
     /** Deletes the files of replicas that no longer exist in the given parent directory. */

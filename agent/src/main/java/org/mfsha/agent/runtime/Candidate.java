@@ -122,7 +122,6 @@ final class Candidate implements LocalNode {
                 unmanagedMaster::mayImportData,
                 config.cluster().isExternal());
         cleanUpPreviousRun(launcher);
-        // Only now, because the old rules keep the kernel from retransmitting replies that no standby has confirmed.
         this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.allowMetaloggers(config.metadataReaders());
         virtualIp.restrictLocalUsers(store.masterUid());

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
@@ -69,7 +68,7 @@ public final class ActiveMaster implements AutoCloseable {
      */
     private static final Duration SAVE_STALL_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final long REPLY_QUEUE_POLL_MILLIS = 2;
+    private static final long HELD_REPLIES_POLL_MILLIS = 2;
 
     private final Standby promoted;
     private final long takeoverEpoch;
@@ -83,7 +82,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final RetryUntilDone retries = new RetryUntilDone(closed);
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
-    private final SyncController sync;
+    private final SyncReplication sync;
     private final ConnectionMonitor connections;
     private volatile Lineage lineage;
     private volatile Optional<Position> drainedAt = Optional.empty();
@@ -100,8 +99,8 @@ public final class ActiveMaster implements AutoCloseable {
      *
      * @param firstSegment the first segment of the leader log, still empty
      * @param recovery the recovery, already started; it is closed when this object is closed
+     * @param syncMode the mode that was passed to {@link SyncReplication#prepareTakeover}
      * @param nodeAddress the address at which this agent reaches mfsmaster's metalogger port
-     * @param leaseUntilNanos supplies the lease expiry on {@code CLOCK_BOOTTIME}
      */
     ActiveMaster(
             Standby promoted,
@@ -109,7 +108,6 @@ public final class ActiveMaster implements AutoCloseable {
             Recovery recovery,
             SynchronousStandbys.Mode syncMode,
             InetAddress nodeAddress,
-            LongSupplier leaseUntilNanos,
             VirtualIp virtualIp,
             KnownConnections knownConnections,
             Cluster cluster) {
@@ -125,26 +123,7 @@ public final class ActiveMaster implements AutoCloseable {
         this.leaderLog = new LeaderLog(logSegments);
         var localMaster = new InetSocketAddress(nodeAddress, virtualIp.ports().metaloggers());
         this.tailer = ChangelogTailer.start(directory(), localMaster, leaderLog, events::selfChanged);
-        this.sync = new SyncController(
-                syncMode,
-                firstVersion,
-                () -> {
-                    var _ = tailer.poll();
-                    return logSegments.nextVersion();
-                },
-                (mode, firstUnackedVersion) -> new SyncReplication(
-                        mode,
-                        directory(),
-                        logSegments.nextVersion(),
-                        firstUnackedVersion,
-                        virtualIp,
-                        cluster,
-                        this::epoch,
-                        leaseUntilNanos,
-                        tailer::isFileIncomplete),
-                virtualIp,
-                retries,
-                closed);
+        this.sync = new SyncReplication(syncMode, firstVersion, master().interposer(), BootClock.nanos());
         this.reserve = new DiskReserve(
                 List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
@@ -158,21 +137,21 @@ public final class ActiveMaster implements AutoCloseable {
                 HangDetector.countConsecutiveFailures(lineage),
                 (reason, lasted) -> cluster.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
                 () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),
-                // An mfsmaster that the guard has suspended sends nothing at all, while a second network can keep its
-                // lease alive. Held replies must not mask that.
-                () -> sync.isHoldingReplies() && master().problem().isEmpty(),
+                () -> sync.waitForStandbys(BootClock.nanos()).isPresent(),
                 tailer::recordMasterVersion);
         this.connections =
                 new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
     }
 
     /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */
-    void start(SynchronousStandbys.Mode syncMode) {
+    void start() {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
         var wakeup = new ChunkserverWakeup(connections::listChunkservers);
         Workers.startOptional("wake-chunkservers", Workers.Priority.INHERITED, () -> wakeup.runUntil(closed));
-        sync.setMode(syncMode);
+        if (master().interposer().problem().isEmpty()) {
+            Workers.start("sync-replication", new StandbyWatch(sync, cluster, this::epoch, closed)::run);
+        }
         recovery.watchHeldReplies(sync::heldSinceNanos);
     }
 
@@ -290,10 +269,10 @@ public final class ActiveMaster implements AutoCloseable {
                 && !ReplayBarrier.await(cluster.network(), replayedBy.get(), end.version(), remaining)) {
             throw new IOException(replayedBy.get() + " did not catch up in time: it has not replayed the last entries");
         }
-        // Wait for queued replies to be delivered. A client that gets no reply retries on the new leader, where a
+        // Wait for held replies to be delivered. A client that gets no reply retries on the new leader, where a
         // non-idempotent operation can fail.
-        recovery.awaitRelayed(deadline);
         awaitReleasedReplies(deadline);
+        recovery.awaitRelayed(deadline);
         drainedAt = Optional.of(end);
         return end;
     }
@@ -305,9 +284,9 @@ public final class ActiveMaster implements AutoCloseable {
 
     private void awaitReleasedReplies(long deadline) throws InterruptedException {
         boolean stopped = false;
-        while (!stopped && sync.isHoldingReplies() && BootClock.nanos() < deadline) {
-            stopped = closed.await(
-                    REPLY_QUEUE_POLL_MILLIS, TimeUnit.MILLISECONDS); // The queue does not signal that it is empty.
+        while (!stopped && sync.heldSinceNanos().isPresent() && BootClock.nanos() < deadline) {
+            // The interposer does not signal that it has released everything.
+            stopped = closed.await(HELD_REPLIES_POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -422,9 +401,16 @@ public final class ActiveMaster implements AutoCloseable {
                         health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
                         health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
                         connections.problems(),
-                        sync.problems().stream())
+                        sync.problem(BootClock.nanos()).stream().map(ProblemId.CLIENTS_BLOCKED::problem),
+                        syncFailure().stream().map(ProblemId.SYNCHRONOUS_FAILED::problem))
                 .flatMap(problems -> problems)
                 .toList();
+    }
+
+    private Optional<String> syncFailure() {
+        return sync.needsAcks()
+                ? master().interposer().problem().map(reason -> "synchronous replication is not active: " + reason)
+                : Optional.empty();
     }
 
     /** Stops the leader's tasks and mfsmaster. The entries remain readable through {@link #changelogs}. */
@@ -436,32 +422,7 @@ public final class ActiveMaster implements AutoCloseable {
                 recovery) {
             // Both are closed before mfsmaster is stopped.
         } finally {
-            stopMasterAndReplyQueue();
-        }
-    }
-
-    /**
-     * Removes the reply queue last. Without it, an mfsmaster whose guard has stalled could still reply, and the kernel
-     * could retransmit the queued replies for as long as this host has the virtual IP.
-     */
-    private void stopMasterAndReplyQueue() throws IOException {
-        try {
             promoted.stop();
-        } finally {
-            // After a timeout, the queue remains until the guard has finished.
-            master().stopped()
-                    .thenRun(this::stopReplyQueue)
-                    .copy()
-                    .completeOnTimeout(null, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
-        }
-    }
-
-    private void stopReplyQueue() {
-        try {
-            sync.stop();
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not remove the firewall rule of the reply queue, and will retry", e);
         }
     }
 }

@@ -130,15 +130,10 @@ public final class LeaderController {
         if (config.get().cluster().isExternal()) {
             virtualIp.applyNonBlockingRules(); // promote() installs the rules.
         } else {
-            virtualIp.dropUnqueuedReplies(isStrictSynchronous(config.get()));
             virtualIp.prepareTakeover();
         }
         virtualIp.warmUp();
         Recovery.warmUp();
-    }
-
-    private static boolean isStrictSynchronous(Config settings) {
-        return settings.synchronous() == SynchronousStandbys.Mode.STRICT;
     }
 
     /** Starts the takeover that makes this node's standby the serving master. */
@@ -227,10 +222,11 @@ public final class LeaderController {
             if (config.get().cluster().isExternal() && !adopted) {
                 prepareFirewall();
             }
-            if (isStrictSynchronous(settings)) {
-                // Must precede the first client request. The active master sets up the reply queue.
-                virtualIp.dropUnqueuedReplies(true);
+            Optional<String> unheld = master.interposer().problem();
+            if (settings.synchronous() == SynchronousStandbys.Mode.STRICT && unheld.isPresent()) {
+                throw new IOException("SYNCHRONOUS is strict, but replies cannot be held: " + unheld.get());
             }
+            SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
             ChunkResolution chunks = ChunkOperationResolver.run(
                     standby,
@@ -271,11 +267,10 @@ public final class LeaderController {
                     recovery,
                     settings.synchronous(),
                     launcher.nodeAddress(),
-                    () -> leaseUntilNanos(epoch),
                     virtualIp,
                     knownConnections,
                     cluster);
-            activeMaster.start(settings.synchronous());
+            activeMaster.start();
             // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
             var _ = master.stopped().thenRun(() -> onMasterStopped(master, epoch));
             cluster.history()

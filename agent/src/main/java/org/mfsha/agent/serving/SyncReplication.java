@@ -3,198 +3,145 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Path;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.workers.Workers;
+import java.util.function.LongFunction;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.linux.BootClock;
+import org.mfsha.core.replica.SynchronousStandbys.Awaited;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.linux.net.AckKey;
-import org.mfsha.linux.net.ReplyQueue;
-import org.mfsha.linux.net.RulesetWatch;
+import org.mfsha.linux.net.ReplyControl;
 
 /**
- * The leader side of synchronous replication: releases a reply of mfsmaster only after every synchronous standby has
- * acknowledged all entries that precede the reply. {@link ReplyQueue} queues the replies; this class decides which
- * standbys they wait for. Thread-safe.
+ * The leader's side of synchronous replication: turns the decisions of {@link SynchronousStandbys} into the condition
+ * under which the interposer releases mfsmaster's replies. It has no thread or clock; {@link StandbyWatch} drives it.
+ * Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
  */
-final class SyncReplication implements AutoCloseable {
+final class SyncReplication {
     private static final Logger LOG = System.getLogger(SyncReplication.class.getName());
 
     /**
      * The time that a standby has to acknowledge an entry. If a standby fails, clients wait this long, and then until a
      * quorum has recorded the smaller in-sync set.
      */
-    private static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
+    static final Duration ACK_TIMEOUT = Duration.ofMillis(700);
 
-    /**
-     * The longest wait for a change of the nftables ruleset. A change ends the wait at once, so this only determines
-     * how soon the thread notices that this object was closed.
-     */
-    private static final Duration RULESET_WATCH_TIMEOUT = Duration.ofSeconds(3);
+    /** A working mfsmaster returns to its main loop every 10 ms (main.c, mainloop; 3.0.117 to 4.59.2). */
+    static final Duration MAIN_LOOP_TIMEOUT = Duration.ofMillis(250);
 
-    private static final long CHECK_INTERVAL_MILLIS = 50;
-    private static final long RETRY_MILLIS = 100;
-    private static final long STATS_WINDOW_NANOS = Duration.ofSeconds(5).toNanos();
+    /** A reply that waits for longer than this is reported to the operator. */
+    static final Duration LONG_WAIT = Duration.ofSeconds(3);
 
-    private final VirtualIp virtualIp;
-    private final Cluster cluster;
-    private final LongSupplier epoch;
-    private final LongSupplier leaseUntilNanos;
-    private final BooleanSupplier changelogIncomplete;
-    private final ReplyQueue replyQueue;
+    static final Duration STATS_WINDOW = Duration.ofSeconds(5);
+
+    private final ReplyControl replies;
     private final SynchronousStandbys standbys;
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Set<NodeId> subscribedStandbys = ConcurrentHashMap.newKeySet();
 
-    /**
-     * All standbys that have ever been subscribed to. The list index is the standby's slot number in the reply queue.
-     */
+    /** All standbys that have ever been subscribed to. The index is the standby's number in {@link #replies}. */
     private final List<NodeId> slots = new ArrayList<>();
 
-    private final ReplyGate gate;
+    private long nextVersion;
+
+    /**
+     * The clock of {@link #standbys}. It stands still while mfsmaster is busy or stopped, because mfsmaster then
+     * neither sends entries nor reads acknowledgements, and a standby must not be blamed for that.
+     */
+    private long runningNanos;
+
+    private long checkedAtNanos;
+    private long polledAtNanos;
+    private long windowStartNanos;
+    private ReplyControl.Observation atWindowStart;
     private Optional<Long> meanWaitMicros = Optional.empty();
     private Set<NodeId> loggedStandbys = Set.of();
-    private long windowStartNanos = BootClock.nanos();
 
     /**
-     * Starts queuing mfsmaster's replies.
+     * Takes control of the replies of an mfsmaster that has started to serve.
      *
-     * @param directory the directory of mfsmaster's changelog
-     * @param nextVersion the version of the first entry that may be new in that changelog
-     * @param firstUnackedVersion the version of the first entry that was not acknowledged to clients; empty if no
-     *     replies have been blocked so far
-     * @param epoch supplies the current epoch
-     * @param leaseUntilNanos supplies the lease expiry on {@code CLOCK_BOOTTIME}
-     * @param changelogIncomplete returns whether mfsmaster has produced entries that are missing from its changelog
-     *     file
-     * @throws IOException if the kernel does not support the reply queue
+     * @param mode the mode that was passed to {@link #prepareTakeover}
+     * @param firstVersion the version of the first entry that mfsmaster writes
      */
-    SyncReplication(
-            SynchronousStandbys.Mode mode,
-            Path directory,
-            long nextVersion,
-            OptionalLong firstUnackedVersion,
-            VirtualIp virtualIp,
-            Cluster cluster,
-            LongSupplier epoch,
-            LongSupplier leaseUntilNanos,
-            BooleanSupplier changelogIncomplete)
-            throws IOException {
-        this.virtualIp = virtualIp;
-        this.cluster = cluster;
-        this.epoch = epoch;
-        this.leaseUntilNanos = leaseUntilNanos;
-        this.changelogIncomplete = changelogIncomplete;
-        this.gate = new ReplyGate(mode);
-        // No reply is released before the first decision below.
-        this.replyQueue = virtualIp.queueReplies(directory.resolve("changelog.0.mfs"), nextVersion);
-        try (ReplyQueue.Lock lock = replyQueue.lock()) {
-            this.standbys = new SynchronousStandbys(
-                    mode, ACK_TIMEOUT.toNanos(), firstUnackedVersion.orElse(lock.nextVersion()));
-        }
-        withQueueLocked(_ -> true);
-        Workers.start("sync-replication", () -> repeat(this::checkStandbys));
-        Workers.start("firewall-check", () -> repeat(this::restoreFirewallRules));
+    SyncReplication(Mode mode, long firstVersion, ReplyControl replies, long now) {
+        this.replies = replies;
+        this.standbys = new SynchronousStandbys(mode, ACK_TIMEOUT.toNanos(), firstVersion);
+        this.nextVersion = firstVersion;
+        this.checkedAtNanos = now;
+        this.windowStartNanos = now;
+        this.atWindowStart = replies.observe();
     }
 
-    private void repeat(Runnable work) {
-        try {
-            while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                work.run();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    /** Sets the condition for the first replies after a takeover, when no standby is synchronous yet. */
+    static void prepareTakeover(Mode mode, ReplyControl replies) {
+        var _ = replies.lock();
+        replies.unlock(new BitSet(), mode == Mode.STRICT ? 0 : Long.MAX_VALUE);
     }
 
     /**
-     * Runs an action with the reply queue locked, and then updates the queue's release conditions. Each decision thus
-     * uses a consistent state and takes effect before any further reply is released.
+     * Runs a decision while no further reply is released, and then applies its result. The decision thus knows an upper
+     * bound of everything that clients have seen.
+     *
+     * @param decision receives the version of mfsmaster's next entry
      */
-    private synchronized <T> T withQueueLocked(Function<ReplyQueue.Lock, T> action) {
-        try (ReplyQueue.Lock lock = replyQueue.lock()) {
-            long now = BootClock.nanos();
-            for (int i = 0; i < slots.size(); i++) {
-                if (lock.ackedVersion(i) > 0) {
-                    standbys.onAck(slots.get(i), lock.ackedVersion(i), now);
-                }
+    private <T> T decide(LongFunction<T> decision) {
+        ReplyControl.Progress progress = replies.lock();
+        nextVersion = Math.max(nextVersion, progress.nextVersion());
+        for (int slot = 0; slot < slots.size(); slot++) {
+            if (progress.ackedVersions().get(slot) > 0) {
+                standbys.onAck(slots.get(slot), progress.ackedVersions().get(slot), runningNanos);
             }
-            T result = action.apply(lock);
-            var awaited = new BitSet();
-            standbys.awaited().forEach(standby -> awaited.set(slots.indexOf(standby)));
-            if (gate.isClosed()) {
-                lock.setReleaseCondition(new BitSet(), 0, 0);
-            } else {
-                lock.setReleaseCondition(awaited, standbys.releaseLimit(), leaseUntilNanos.getAsLong());
-            }
-            return result;
         }
+        T result = decision.apply(nextVersion);
+        var awaited = new BitSet();
+        standbys.awaited().forEach(standby -> awaited.set(slots.indexOf(standby)));
+        replies.unlock(awaited, standbys.releaseLimit());
+        return result;
     }
 
     /** Applies a mode that the operator has changed. */
-    synchronized void setMode(SynchronousStandbys.Mode newMode) {
-        gate.setMode(newMode);
-        withQueueLocked(lock -> {
-            standbys.setMode(newMode, lock.nextVersion());
+    synchronized void setMode(Mode mode) {
+        decide(end -> {
+            standbys.setMode(mode, end);
             return true;
         });
     }
 
-    /**
-     * Returns whether synchronous replication is off and no acknowledgements are required, so that this object can be
-     * closed.
-     */
-    synchronized boolean isFinished() {
-        return standbys.isDisabled();
+    /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still synchronous. */
+    synchronized boolean needsAcks() {
+        return !standbys.isDisabled();
     }
 
     /**
-     * Returns when the oldest of mfsmaster's replies that wait for the synchronous standbys was queued, or empty if no
-     * reply is waiting.
+     * Re-evaluates which standbys keep up. Must be called every few tens of milliseconds.
+     *
+     * @param candidates the nodes that may be synchronous standbys
+     * @return the in-sync set to propose to the core, which responds through {@link #onInSyncSetAgreed}
      */
-    Optional<Long> heldSinceNanos() {
-        return replyQueue.heldSinceNanos();
+    synchronized Optional<Awaited> check(Set<NodeId> candidates, long now) {
+        ReplyControl.Observation observed = replies.observe();
+        if (observed.polledAtNanos() != polledAtNanos) {
+            runningNanos += now - checkedAtNanos;
+        }
+        polledAtNanos = observed.polledAtNanos();
+        checkedAtNanos = now;
+        if (now - windowStartNanos >= STATS_WINDOW.toNanos()) {
+            long waits = observed.waits() - atWindowStart.waits();
+            long waited = observed.waitedNanos() - atWindowStart.waitedNanos();
+            meanWaitMicros = waits > 0 && needsAcks() ? Optional.of(waited / waits / 1_000) : Optional.empty();
+            windowStartNanos = now;
+            atWindowStart = observed;
+        }
+        return needsAcks() ? decide(end -> standbys.update(end, runningNanos, candidates)) : Optional.empty();
     }
 
-    /** Returns the recent mean time that a reply waited in the queue, or empty if mfsmaster sent no replies. */
-    synchronized Optional<Long> meanReplyWaitMicros() {
-        return meanWaitMicros;
-    }
-
-    /** Returns a message for the operator if strict mode is blocking clients indefinitely. */
-    Optional<String> problem() {
-        return gate.problem(replyQueue
-                .heldSinceNanos()
-                .map(since -> Duration.ofNanos(BootClock.nanos() - since))
-                .orElse(Duration.ZERO));
-    }
-
-    /** Returns the error that made synchronous replication fail, if any. */
-    Optional<String> failure() {
-        return gate.failure();
-    }
-
-    /** Called when the core reports that a quorum has recorded the in-sync set. */
+    /** Applies the core's report that a quorum has recorded the in-sync set. */
     synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
-        Set<NodeId> after = withQueueLocked(_ -> {
+        Set<NodeId> after = decide(_ -> {
             standbys.onAgreed(awaited);
             return standbys.synchronous();
         });
@@ -214,145 +161,57 @@ final class SyncReplication implements AutoCloseable {
         }
     }
 
-    private void checkStandbys() {
-        Set<NodeId> candidates = otherCandidates();
-        withQueueLocked(lock -> checkStandbys(lock, candidates)).ifPresent(this::proposeInSyncSet);
-        startSubscriptions(candidates);
-    }
-
-    private Set<NodeId> otherCandidates() {
-        ClusterConfig nodes = cluster.members().cluster();
-        return nodes.candidates().stream()
-                .filter(node -> !node.equals(nodes.self()))
-                .map(node -> new NodeId(node.name()))
-                .collect(Collectors.toSet());
-    }
-
-    /** Proposes a new in-sync set to the core, which responds through {@link #onInSyncSetAgreed}. */
-    private void proposeInSyncSet(SynchronousStandbys.Awaited awaited) {
-        var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
-        cluster.events().post(event);
-    }
-
-    private Optional<SynchronousStandbys.Awaited> checkStandbys(ReplyQueue.Lock lock, Set<NodeId> candidates) {
-        long now = BootClock.nanos();
-        if (now - windowStartNanos >= STATS_WINDOW_NANOS) {
-            windowStartNanos = now;
-            meanWaitMicros = lock.meanWaitMicros();
-        }
-        Optional<String> reason = changelogIncomplete.getAsBoolean()
-                ? Optional.of("mfsmaster could not write all entries to its changelog")
-                : lock.problem();
-        boolean strict = gate.isStrict();
-        if (gate.onChecked(reason)) {
-            LOG.log(
-                    Level.ERROR,
-                    "synchronous replication failed, so clients {0}: {1}",
-                    strict ? "are blocked" : "no longer wait for standbys",
-                    reason.orElseThrow());
-            if (!strict) {
-                standbys.setMode(SynchronousStandbys.Mode.OFF, lock.nextVersion());
-            }
-        }
-        return standbys.update(lock.nextVersion(), now, candidates);
-    }
-
-    /** Reinstalls the firewall rules if the ruleset was flushed, which would let all replies bypass the queue. */
-    private void restoreFirewallRules() {
-        try (RulesetWatch watch = RulesetWatch.open()) {
-            virtualIp.restoreRules();
-            if (watch.awaitChange(RULESET_WATCH_TIMEOUT) && closed.getCount() > 0) {
-                virtualIp.restoreRules();
-            }
-        } catch (IOException e) {
-            LOG.log(Level.DEBUG, "could not check or restore the firewall rules", e);
-        }
-    }
-
-    /**
-     * Starts a subscription thread for each candidate that has none. The thread runs as long as the node is a
-     * candidate.
-     */
-    private void startSubscriptions(Set<NodeId> candidates) {
-        for (NodeId standby : candidates) {
-            if (subscribedStandbys.add(standby)) {
-                Workers.start("acks-" + standby, () -> runSubscriptionLoop(standby));
-            }
-        }
-    }
-
-    private void runSubscriptionLoop(NodeId standby) {
-        try {
-            while (closed.getCount() > 0 && otherCandidates().contains(standby)) {
-                if (!runSubscription(standby)) {
-                    onStandbyDisconnected(standby);
-                    boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            onStandbyDisconnected(standby);
-            subscribedStandbys.remove(standby);
-        }
-    }
-
-    /**
-     * Subscribes to a standby and reads its keepalives until the reply stream, whose length is limited, ends or another
-     * link becomes the best one. The caller then subscribes again immediately. Returns false if no keepalive arrived.
-     */
-    private boolean runSubscription(NodeId standby) {
-        boolean receivedKeepalive = false;
-        var key = AckKey.random();
-        var self = new NodeId(cluster.members().cluster().self().name());
-        try (var subscription = AckSubscription.open(cluster.network(), self, standby, epoch.getAsLong(), key)) {
-            registerStandby(standby, subscription, key);
-            while (closed.getCount() > 0 && subscription.keepalives().read() >= 0) {
-                receivedKeepalive = true;
-                if (!subscription.link().equals(cluster.network().linkTo(standby))) {
-                    break;
-                }
-            }
-        } catch (IOException e) {
-            LOG.log(Level.DEBUG, () -> standby + " is not acknowledging changelog entries: " + e.getMessage());
-        }
-        return receivedKeepalive;
-    }
-
-    private synchronized void registerStandby(NodeId standby, AckSubscription subscription, AckKey key)
+    /** Starts to receive a standby's acknowledgements; see {@link ReplyControl#subscribe} for the parameters. */
+    synchronized void subscribe(NodeId standby, InetSocketAddress local, InetSocketAddress remote, AckKey key)
             throws IOException {
         if (!slots.contains(standby)) {
-            if (slots.size() == ReplyQueue.MAX_STANDBYS) {
+            if (slots.size() == ReplyControl.MAX_STANDBYS) {
                 throw new IOException(
-                        "synchronous replication supports at most " + ReplyQueue.MAX_STANDBYS + " standbys");
+                        "synchronous replication supports at most " + ReplyControl.MAX_STANDBYS + " standbys");
             }
             slots.add(standby);
         }
-        try (ReplyQueue.Lock lock = replyQueue.lock()) {
-            lock.listen(slots.indexOf(standby), subscription.link().local(), subscription.standbyAddress(), key);
-        }
+        replies.subscribe(slots.indexOf(standby), local, remote, key);
     }
 
-    private synchronized void onStandbyDisconnected(NodeId standby) {
+    /** Discards a standby's acknowledgements, because its agent may have restarted and lost the entries. */
+    synchronized void onDisconnected(NodeId standby) {
         int slot = slots.indexOf(standby);
         if (slot >= 0) {
-            withQueueLocked(lock -> {
-                lock.stopListening(slot);
+            decide(_ -> {
+                replies.voidAcks(slot);
                 standbys.onDisconnected(standby);
                 return true;
             });
         }
     }
 
-    /** Removes the reply queue. The kernel drops the packets that are still queued. */
-    @Override
-    public void close() throws IOException {
-        closed.countDown();
-        replyQueue.stop();
-        try {
-            virtualIp.stopQueuingReplies(replyQueue);
-        } finally { // If the rule remains, it drops all replies until VirtualIp.restoreRules removes it.
-            replyQueue.close();
-        }
+    /** Returns the time since which the oldest held reply has waited, or empty if none is held. Does not block. */
+    Optional<Long> heldSinceNanos() {
+        return replies.observe().heldSinceNanos();
+    }
+
+    /**
+     * Returns for how long the oldest reply has been held while mfsmaster is working. Returns empty if none is held, or
+     * if mfsmaster has not returned to its main loop, because a hang must not be mistaken for a slow standby.
+     */
+    Optional<Duration> waitForStandbys(long now) {
+        ReplyControl.Observation observed = replies.observe();
+        return now - observed.polledAtNanos() < MAIN_LOOP_TIMEOUT.toNanos()
+                ? observed.heldSinceNanos().map(since -> Duration.ofNanos(now - since))
+                : Optional.empty();
+    }
+
+    /** Returns the recent mean time that a reply was held, or empty if there were no replies or the mode is off. */
+    synchronized Optional<Long> meanReplyWaitMicros() {
+        return meanWaitMicros;
+    }
+
+    /** Returns a message for the operator if strict mode is blocking clients indefinitely. */
+    Optional<String> problem(long now) {
+        return waitForStandbys(now)
+                .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
+                .map(_ -> "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby,"
+                        + " or set SYNCHRONOUS to on and run `mfsha reload`");
     }
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.ProcessExit;
+import org.mfsha.linux.net.Interposer;
 
 /**
  * Tests {@link GuardedMaster} with a shell script in place of the guard, and a background process of that script in
@@ -107,7 +108,11 @@ class GuardedMasterTest {
         String script = "read suspend; echo suspended command; read more; echo exited code 3";
         Process guard = new ProcessBuilder("sh", "-c", script).start();
         try (GuardedMaster master = GuardedMaster.attach(
-                guard, directory.resolve("log"), removals::incrementAndGet, Duration.ofSeconds(30))) {
+                guard,
+                Interposer.inactive("unused"),
+                directory.resolve("log"),
+                removals::incrementAndGet,
+                Duration.ofSeconds(30))) {
             master.suspend().get(30, TimeUnit.SECONDS);
             master.reload();
 
@@ -135,6 +140,10 @@ class GuardedMasterTest {
 
     private GuardedMaster start(String script, Path log) throws Exception {
         return GuardedMaster.attach(
-                new ProcessBuilder("sh", "-c", script).start(), log, removals::incrementAndGet, Duration.ofMillis(40));
+                new ProcessBuilder("sh", "-c", script).start(),
+                Interposer.inactive("unused"),
+                log,
+                removals::incrementAndGet,
+                Duration.ofMillis(40));
     }
 }

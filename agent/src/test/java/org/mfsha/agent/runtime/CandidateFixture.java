@@ -71,6 +71,7 @@ import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.gate.Gate;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.wire.Packet;
@@ -277,7 +278,7 @@ final class CandidateFixture implements AutoCloseable {
 
     private final class FakeKernel implements MasterLauncher.Kernel {
         @Override
-        public Process startGuard(List<String> command) throws IOException {
+        public Process startGuard(List<String> command, Interposer interposer) throws IOException {
             var started = new FakeGuard(calls);
             guard = started;
             return started;

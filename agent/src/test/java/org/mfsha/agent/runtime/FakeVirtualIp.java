@@ -6,7 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,12 +13,11 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 
-/** A virtual IP that only records the calls. It provides neither the recovery proxy nor a reply queue. Thread-safe. */
+/** A virtual IP that only records the calls. It does not provide the recovery proxy. Thread-safe. */
 final class FakeVirtualIp implements VirtualIp {
     /** Whether an mfsmaster on another host listens at the virtual IP. */
     volatile boolean acceptsClients;
@@ -161,22 +159,6 @@ final class FakeVirtualIp implements VirtualIp {
     public TransparentProxy openProxy() throws IOException {
         calls.run("open proxy");
         throw new IOException("no transparent sockets");
-    }
-
-    @Override
-    public ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException {
-        calls.run("queue replies");
-        throw new IOException("no packet queues");
-    }
-
-    @Override
-    public void stopQueuingReplies(ReplyQueue queue) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void dropUnqueuedReplies(boolean drop) throws IOException {
-        calls.run(drop ? "drop replies" : "pass replies");
     }
 
     @Override

@@ -301,19 +301,12 @@ final class LeadershipTest {
     }
 
     @Test
-    void appliesReloadedSyncMode() throws Exception {
-        lead();
-
+    void reportsInactiveInterposerOnlyWhileSynchronousReplicationIsEnabled() throws Exception {
         node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.STRICT));
-        assertThat(node.calls.all()).containsSubsequence("drop replies", "queue replies");
-        node.awaitProblem("clients are blocked because SYNCHRONOUS is strict");
-        node.calls.clear();
+        assertThat(node.hasProblem("synchronous replication is not active")).isTrue();
 
-        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.ON));
-        node.calls.await("pass replies");
-        node.awaitProblem("synchronous replication is not active");
-        node.execute(new Action.AwaitAcks(2, Set.of()));
-        assertThat(node.replica.meanReplyWaitMicros()).isEmpty();
+        node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.OFF));
+        assertThat(node.hasProblem("synchronous replication is not active")).isFalse();
     }
 
     @Test

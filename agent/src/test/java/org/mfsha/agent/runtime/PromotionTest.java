@@ -64,7 +64,7 @@ final class PromotionTest {
 
         assertThat(node.replica.status().hot()).isTrue();
         assertThat(node.store.newestReplicaDir()).contains(replicaDir);
-        assertThat(node.calls.all()).containsExactly("create gate", "pass replies", "install rules", "warm up");
+        assertThat(node.calls.all()).containsExactly("create gate", "install rules", "warm up");
     }
 
     @Test
@@ -141,18 +141,12 @@ final class PromotionTest {
     }
 
     @Test
-    void strictModeDropsRepliesBeforeServingAndKeepsDroppingWithoutReplyQueue() throws Exception {
-        start(Settings.DEFAULT.withSync(SynchronousStandbys.Mode.STRICT));
-        assertThat(node.calls.all()).contains("drop replies");
-        node.calls.clear();
+    void servesAsynchronouslyAndReportsItIfInterposerIsInactive() throws Exception {
+        start(Settings.DEFAULT.withSync(SynchronousStandbys.Mode.ON));
 
-        startServing();
+        node.takeOver();
 
-        assertThat(node.nextEvent()).isEqualTo(new Event.MasterListening(2));
-        assertThat(node.calls.all())
-                .containsSubsequence("drop replies", "guard serve " + lease, "open gate", "queue replies")
-                .doesNotContain("pass replies");
-        node.awaitProblem("clients are blocked because SYNCHRONOUS is strict");
+        node.awaitProblem("synchronous replication is not active: mfsmaster has not loaded");
     }
 
     @Test
@@ -182,13 +176,12 @@ final class PromotionTest {
     }
 
     @Test
-    void rollsBackIfStrictModeCannotDropReplies() throws Exception {
+    void rollsBackInStrictModeIfInterposerIsInactive() throws Exception {
         start(Settings.DEFAULT.withSync(SynchronousStandbys.Mode.STRICT));
-        node.calls.failNext("drop replies");
 
         startServing();
 
-        assertRolledBack("could not drop replies");
+        assertRolledBack("replies cannot be held");
         assertThat(node.calls.guardCommands()).containsExactly("kill");
     }
 

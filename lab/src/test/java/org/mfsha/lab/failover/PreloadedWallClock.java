@@ -105,7 +105,8 @@ public final class PreloadedWallClock {
     /** Returns a wrapper script that runs a program with this clock. */
     public Path wrap(Path original) throws IOException {
         return script(
-                original.getFileName().toString(), "LD_PRELOAD='" + library() + "' exec '" + original + "' \"$@\"");
+                original.getFileName().toString(),
+                "LD_PRELOAD=\"$LD_PRELOAD\":'" + library() + "' exec '" + original + "' \"$@\"");
     }
 
     /** Writes an executable shell script into the clock's directory. */

@@ -79,7 +79,7 @@ final class BackdatedMaster {
         Path program = directory.resolve("mfsmaster");
         Files.writeString(
                 program,
-                "#!/bin/sh\nexec env LD_PRELOAD=" + library + " "
+                "#!/bin/sh\nexec env LD_PRELOAD=\"$LD_PRELOAD\":" + library + " "
                         + MooseFs.selected().program("mfsmaster") + " \"$@\"\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -38,7 +37,7 @@ public final class Firewall implements AutoCloseable {
         BLOCK_INCOMING,
         /**
          * Resets connections to the client port at any address other than the virtual IPs. Needed if mfsmaster listens
-         * on all addresses: such connections would bypass the other rules, including synchronous replication.
+         * on all addresses: such connections would bypass the other rules, and would not follow a takeover.
          */
         REFUSE_OTHER_ADDRESSES,
         /**
@@ -85,9 +84,6 @@ public final class Firewall implements AutoCloseable {
     /** The length of the TCP header of a data segment in 32-bit words, without and with timestamps (RFC 7323). */
     private static final List<Integer> USUAL_TCP_HEADER_WORDS = List.of(5, 8);
 
-    private static final int MIN_TCP_HEADER_WORDS = 5;
-    private static final int MAX_TCP_HEADER_WORDS = 15;
-
     /** Longer than a takeover, and than the 10 s after which a peer closes a silent connection itself. */
     private static final Duration ORPHAN_TIMEOUT = Duration.ofSeconds(60);
 
@@ -95,7 +91,7 @@ public final class Firewall implements AutoCloseable {
             "add table inet mfsha-probe\nadd chain inet mfsha-probe incoming { type filter hook input priority 0; }\n";
 
     private static final String FAMILY = "inet ";
-    private static final String QUEUE_CHAIN = "reply_queue";
+    private static final String QUEUE_CHAIN = "probe_queue";
 
     /** The virtual IP, or the set of all virtual IPs, as an nft expression. */
     private final String virtualIp;
@@ -111,10 +107,6 @@ public final class Firewall implements AutoCloseable {
     private boolean mayHaveHostedRules;
     private boolean hasOrphanRules;
     private String newOrphans = "";
-    private OptionalInt replyQueueNumber = OptionalInt.empty();
-    private boolean mayHaveQueueRule;
-    private boolean dropsUnqueuedReplies;
-    private boolean dropSettingApplied = true;
 
     /** The ports on which mfsmaster listens at the virtual IP. */
     public record Ports(int metaloggers, int chunkservers, int clients, int privateClients) {}
@@ -157,7 +149,7 @@ public final class Firewall implements AutoCloseable {
 
     /** Fails if the kernel does not support packet queues. Briefly creates a table that no packet passes. */
     public static void checkQueue() throws IOException {
-        try (PacketQueue queue = PacketQueue.open()) {
+        try (PacketQueue queue = PacketQueue.inspecting(SegmentQueue.HEAD_BYTES)) {
             String table = "mfsha-probe-" + queue.number(); // Unique while the queue is open.
             Nft.apply("add table " + FAMILY + table + "\nadd chain " + FAMILY + table + " " + QUEUE_CHAIN + "\n");
             try {
@@ -171,7 +163,6 @@ public final class Firewall implements AutoCloseable {
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
     public static void checkRules() throws IOException {
         var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3, 4));
-        dummy.dropsUnqueuedReplies = true;
         dummy.restrictLocalUsers(0);
         dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
         Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
@@ -230,55 +221,6 @@ public final class Firewall implements AutoCloseable {
         return peers.stream()
                 .map(peer -> peer.getAddress().getHostAddress() + " . " + peer.getPort())
                 .collect(Collectors.joining(", "));
-    }
-
-    /**
-     * Diverts the packets that mfsmaster sends to clients and chunkservers into the given queue, or stops diverting
-     * them if the argument is empty. Takes effect with the next {@link #apply}.
-     *
-     * <p>Segments without payload bypass the queue, as do segments that consist of up to four chunk creation commands
-     * of the same type. A chunk that belongs to no file is harmless. But if the standby knows of a chunk that no
-     * chunkserver was asked to create, the client that writes to it hangs after a takeover; and if the chunk was to be
-     * a duplicate, its file loses the data of the original chunk.
-     *
-     * @throws IOException if the kernel does not support packet queues; the effect is then the same as with an empty
-     *     argument
-     */
-    public void queueReplies(Optional<ReplyQueue> replyQueue) throws IOException {
-        replyQueueNumber = OptionalInt.empty();
-        if (replyQueue.isPresent()) {
-            int queue = replyQueue.get().queue().number();
-            createQueueChain(queue);
-            replyQueueNumber = OptionalInt.of(queue);
-            mayHaveQueueRule = true;
-        }
-    }
-
-    /**
-     * Sets whether mfsmaster's replies are dropped, instead of delivered, while no queue is configured. Takes effect
-     * with the next {@link #apply}.
-     *
-     * @return whether {@link #apply} must be called for the setting to take effect
-     */
-    public boolean dropUnqueuedReplies(boolean drop) {
-        dropSettingApplied &= drop == dropsUnqueuedReplies;
-        dropsUnqueuedReplies = drop;
-        return !dropSettingApplied;
-    }
-
-    /**
-     * Creates the chain that sends packets to the queue. An empty chain would accept all packets, so the chain is
-     * created only here, and is deleted if its rule cannot be added.
-     */
-    private void createQueueChain(int number) throws IOException {
-        String chain = "chain " + name + " " + QUEUE_CHAIN + "\n";
-        Nft.apply("add table " + name + "\nadd " + chain + "flush " + chain);
-        try {
-            Nft.queue(tableName(), QUEUE_CHAIN, number, false);
-        } catch (IOException e) {
-            Nft.apply("delete " + chain);
-            throw e;
-        }
     }
 
     /**
@@ -342,25 +284,15 @@ public final class Firewall implements AutoCloseable {
         return name.substring(FAMILY.length());
     }
 
-    /**
-     * Returns whether the table's chains still exist, and no rule of a former reply queue remains. Another program may
-     * flush the ruleset, and a change may fail; the next {@link #apply} repairs both.
-     */
+    /** Returns whether the table still exists. If another program has flushed it, {@link #apply} restores it. */
     public boolean isInstalled() throws IOException {
-        return Nft.hasChain(tableName(), "divert")
-                && (replyQueueNumber.isEmpty() ? !mayHaveQueueRule : Nft.hasChain(tableName(), QUEUE_CHAIN));
+        return Nft.hasChain(tableName(), "outgoing");
     }
 
     /** Atomically installs exactly these optional rules, together with any pending settings. */
     public void apply(Set<Rule> rules) throws IOException {
-        if (replyQueueNumber.isPresent() && !isInstalled()) {
-            createQueueChain(replyQueueNumber.getAsInt());
-        }
         mayHaveHostedRules |= !hosted.isEmpty();
-        // Fails atomically after a concurrent flush, because the queue chain is then missing.
         Nft.apply(tableScript(rules));
-        dropSettingApplied = true;
-        mayHaveQueueRule = replyQueueNumber.isPresent();
         newOrphans = "";
         mayHaveHostedRules = !hosted.isEmpty();
     }
@@ -409,26 +341,19 @@ public final class Firewall implements AutoCloseable {
                 add set %1$s revealed { type inet_service; flags timeout; }
                 add chain %1$s outgoing { type filter hook output priority 0; policy accept; }
                 add chain %1$s incoming { type filter hook input priority 0; policy accept; }
-                add chain %1$s divert { type filter hook output priority 1; policy accept; }
-                add chain %1$s commands
-                add chain %1$s replies
                 add chain %1$s metaloggers
-                flush chain %1$s divert
                 flush chain %1$s outgoing
                 flush chain %1$s incoming
-                flush chain %1$s commands
-                flush chain %1$s replies
                 flush chain %1$s metaloggers
                 flush set %1$s blocked
                 flush set %1$s connected
                 add rule %1$s incoming iifname lo tcp sport %2$s accept
                 add rule %1$s incoming tcp dport @blocked drop
                 add rule %1$s outgoing ip daddr %3$s tcp sport %2$s oifname != lo drop
-                add rule %1$s divert tcp dport %2$s oifname lo accept
                 """.formatted(name, Integer.toString(TransparentProxy.AGENT_PORT), virtualIp));
         text.append("add rule " + name + " incoming tcp dport " + ports.privateClients + " ip daddr " + virtualIp
                 + " iifname != lo drop\n");
-        // The private port's replies are held only when the proxy relays them, so no local user may bypass the proxy.
+        // No local user may bypass the proxy, which protects the requests of all clients from each other.
         text.append("add rule " + name + " outgoing tcp dport " + ports.privateClients + " ip daddr " + virtualIp
                 + " tcp flags & (syn | ack) == syn meta skuid != 0 reject with tcp reset\n");
         if (!connected.isEmpty()) {
@@ -458,9 +383,6 @@ public final class Firewall implements AutoCloseable {
                 .append(virtualIp)
                 .append(" tcp flags & (fin | rst) != 0x0 tcp sport @blocked drop\n");
         appendOrphanRules(text);
-        if (replyQueueNumber.isPresent() || dropsUnqueuedReplies) {
-            appendReplyRules(text);
-        }
         text.append("add rule " + name + " outgoing oifname lo accept\n");
         if (rules.contains(Rule.SUPPRESS_CLOSE)) {
             text.append("add rule " + name + " outgoing tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
@@ -521,28 +443,6 @@ public final class Firewall implements AutoCloseable {
 
     private String allPorts() {
         return "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
-    }
-
-    /**
-     * Appends the rules that queue or drop replies. Their chain runs after the chain "outgoing", because a released
-     * packet does not resume its chain. Each length of the TCP header needs its own rule, because nftables can address
-     * the payload directly only since Linux 5.16.
-     */
-    private void appendReplyRules(StringBuilder text) {
-        text.append(
-                """
-                add rule %1$s divert ip saddr %2$s tcp sport %3$s jump commands
-                add rule %1$s divert ip saddr %2$s tcp sport { %3$s, %4$s } jump replies
-                """.formatted(name, virtualIp, Integer.toString(ports.chunkservers), Integer.toString(ports.clients)));
-        for (int words : USUAL_TCP_HEADER_WORDS) {
-            CHUNK_CREATION_COMMANDS.forEach((type, length) -> exemptions(words, type, length)
-                    .forEach(rule -> text.append("add rule " + name + " commands " + rule + "\n")));
-        }
-        for (int words = MIN_TCP_HEADER_WORDS; words <= MAX_TCP_HEADER_WORDS; words++) {
-            text.append("add rule " + name + " replies " + payloadLength(words, 0) + " accept\n");
-        }
-        text.append("add rule " + name + " replies " + (replyQueueNumber.isPresent() ? "jump " + QUEUE_CHAIN : "drop"));
-        text.append('\n');
     }
 
     /**

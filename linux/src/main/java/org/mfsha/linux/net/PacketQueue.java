@@ -85,15 +85,6 @@ final class PacketQueue implements AutoCloseable {
     }
 
     /**
-     * Creates an empty queue.
-     *
-     * @throws LinuxException if the kernel refuses, or lacks CONFIG_NETFILTER_NETLINK_QUEUE
-     */
-    static PacketQueue open() throws IOException {
-        return new PacketQueue(0);
-    }
-
-    /**
      * Creates a queue that reports the first bytes of each packet, and lets a packet pass if there is no room for it.
      */
     static PacketQueue inspecting(int bytes) throws IOException {

@@ -316,7 +316,7 @@ public final class TransparentProxy implements AutoCloseable {
 
     /**
      * Opens a blocking connection to mfsmaster from any address, for the agent's own requests. The {@link Firewall}
-     * neither blocks it nor queues its replies.
+     * does not block it, and its replies wait for no standby.
      */
     public Socket connectAsAgent(InetAddress source, Duration timeout) throws IOException {
         routing.install();

@@ -7,7 +7,8 @@
  *
  * <p>The package also contains the data path of synchronous replication. On a standby,
  * {@link org.mfsha.linux.net.ChangelogReceiver} receives changelog entries from the leader's mfsmaster, and
- * {@link org.mfsha.linux.net.AckSender} acknowledges them. On the leader, {@link org.mfsha.linux.net.ReplyQueue} holds
- * replies to clients until the acknowledgements arrive. All three wrap C code in {@code native/replication}.
+ * {@link org.mfsha.linux.net.AckSender} acknowledges them. On the leader, {@link org.mfsha.linux.net.Interposer}
+ * controls the library that holds replies to clients until the acknowledgements arrive. All three wrap C code in
+ * {@code native/replication}.
  */
 package org.mfsha.linux.net;

@@ -87,7 +87,7 @@ final class DatagramPort implements AutoCloseable {
             try (DatagramChannel opened = DatagramChannel.open(family);
                     Selector readSelector = Selector.open()) {
                 opened.configureBlocking(false);
-                // {@code ReplyQueue} receives acknowledgements on the same port, with separate sockets.
+                // The interposer receives acknowledgements on the same port, with separate sockets.
                 opened.setOption(StandardSocketOptions.SO_REUSEPORT, true);
                 opened.bind(local);
                 opened.register(readSelector, SelectionKey.OP_READ);

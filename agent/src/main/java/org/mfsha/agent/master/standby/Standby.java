@@ -131,6 +131,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 }
                 emergencySaves.check();
             }
+            master.interposer().attach(pid);
             // The gate has renamed the changelog and removed its own files.
             DurableFile.fsyncDirectory(replica.directory());
             SyncedCheckpoint.update(replica.directory());

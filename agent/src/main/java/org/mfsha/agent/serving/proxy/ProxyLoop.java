@@ -226,7 +226,7 @@ final class ProxyLoop {
 
     /**
      * Suspends the proxy's timeouts whenever synchronous replication holds back mfsmaster's replies for a long time.
-     * The supplier returns when the oldest waiting reply was queued; see {@link Recovery#watchHeldReplies}.
+     * The supplier returns when the oldest held reply started to wait; see {@link Recovery#watchHeldReplies}.
      */
     void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
         repliesHeldSince = heldSince;

@@ -519,11 +519,10 @@ public final class Recovery implements AutoCloseable {
     }
 
     /**
-     * Suspends the proxy's timeouts whenever synchronous replication holds replies for a long time. The kernel holds
-     * them after the proxy has sent them. The proxy would therefore assume that a client has nothing more to resend,
-     * although the client is only waiting for a reply.
+     * Suspends the proxy's timeouts whenever synchronous replication holds replies for a long time. The proxy would
+     * otherwise assume that a client has nothing more to resend, although the client is only waiting for a reply.
      *
-     * @param heldSince supplies when the oldest held reply was queued, on {@code CLOCK_BOOTTIME}; must not block
+     * @param heldSince supplies when the oldest held reply started to wait, on {@code CLOCK_BOOTTIME}; must not block
      */
     public void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
         running.flatMap(Running::loop).ifPresent(loop -> loop.watchHeldReplies(heldSince));

@@ -9,7 +9,6 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +26,6 @@ import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.Listeners;
-import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
@@ -59,8 +57,6 @@ final class HostVirtualIp implements VirtualIp {
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
-
-    private Optional<ReplyQueue> replyQueue = Optional.empty();
 
     private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of());
 
@@ -223,7 +219,6 @@ final class HostVirtualIp implements VirtualIp {
     @Override
     public synchronized void applyNonBlockingRules() throws IOException {
         selection = RuleSelection.passive();
-        firewall.dropUnqueuedReplies(false);
         firewall.apply(selection.rules());
     }
 
@@ -287,7 +282,7 @@ final class HostVirtualIp implements VirtualIp {
             firewall.apply(selection.rules());
             LOG.log(
                     Level.WARNING,
-                    "the nftables table of mfsha was missing or outdated, "
+                    "the nftables table of mfsha was missing, "
                             + "probably because the ruleset was flushed; restored it");
         }
     }
@@ -393,52 +388,11 @@ final class HostVirtualIp implements VirtualIp {
                 .collect(Collectors.toSet()));
     }
 
-    @Override
-    public ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException {
-        ReplyQueue queue = ReplyQueue.open(changelog, nextVersion);
-        try {
-            setReplyQueue(Optional.of(queue));
-        } catch (IOException e) {
-            queue.stop();
-            queue.close();
-            throw e;
-        }
-        return queue;
-    }
-
-    @Override
-    public synchronized void stopQueuingReplies(ReplyQueue queue) throws IOException {
-        if (replyQueue.equals(Optional.of(queue))) {
-            setReplyQueue(Optional.empty());
-        }
-    }
-
-    private synchronized void setReplyQueue(Optional<ReplyQueue> queue) throws IOException {
-        replyQueue = Optional.empty();
-        firewall.queueReplies(queue);
-        try {
-            firewall.apply(selection.rules());
-            replyQueue = queue;
-        } catch (IOException e) {
-            // The rule may have been applied despite the error, and it would drop all replies once the queue is closed.
-            firewall.queueReplies(Optional.empty());
-            applyAgain(e);
-            throw e;
-        }
-    }
-
     private void applyAgain(IOException original) {
         try {
             firewall.apply(selection.rules());
         } catch (IOException e) {
             original.addSuppressed(e);
-        }
-    }
-
-    @Override
-    public synchronized void dropUnqueuedReplies(boolean drop) throws IOException {
-        if (firewall.dropUnqueuedReplies(drop)) {
-            firewall.apply(selection.rules());
         }
     }
 
@@ -501,9 +455,7 @@ final class HostVirtualIp implements VirtualIp {
         if (!hosted.isEmpty()) {
             announcer.tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
         }
-        if (replyQueue.isEmpty()) { // Otherwise this host may still have the virtual IP, and unconfirmed replies.
-            firewall.close();
-        }
+        firewall.close();
         closeProxy(proxy);
     }
 

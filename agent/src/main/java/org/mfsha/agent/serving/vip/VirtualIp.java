@@ -3,7 +3,6 @@ package org.mfsha.agent.serving.vip;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +13,6 @@ import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.Listeners;
-import org.mfsha.linux.net.ReplyQueue;
 import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -170,18 +168,6 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     }
 
     /**
-     * Opens a reply queue and directs mfsmaster's replies to it; see {@link ReplyQueue#open}. The caller must close it
-     * after {@link #stopQueuingReplies}.
-     */
-    ReplyQueue queueReplies(Path changelog, long nextVersion) throws IOException;
-
-    /** Stops directing mfsmaster's replies to the queue. Does nothing if another queue has replaced it. */
-    void stopQueuingReplies(ReplyQueue queue) throws IOException;
-
-    /** Sets whether the firewall drops or passes mfsmaster's replies while there is no reply queue. */
-    void dropUnqueuedReplies(boolean drop) throws IOException;
-
-    /**
      * Blocks incoming traffic from clients and chunkservers before a switchover; replies are still delivered. The rule
      * expires after {@link Firewall#BLOCK_TIMEOUT}.
      */
@@ -229,7 +215,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      */
     boolean defend() throws IOException;
 
-    /** Stops the announcements and deletes the nftables table, unless a reply queue is still in use. */
+    /** Stops the announcements and deletes the nftables table. */
     @Override
     void close() throws IOException;
 }

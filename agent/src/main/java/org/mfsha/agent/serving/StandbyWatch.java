@@ -1,0 +1,118 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.AckKey;
+
+/**
+ * Drives {@link SyncReplication}: checks the standbys periodically, passes its proposals to the core, and keeps a
+ * subscription to the acknowledgements of each other candidate. {@link #run} needs a dedicated thread.
+ */
+final class StandbyWatch {
+    private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
+    private static final long CHECK_INTERVAL_MILLIS = 50;
+    private static final long RETRY_MILLIS = 100;
+
+    private final SyncReplication sync;
+    private final Cluster cluster;
+    private final LongSupplier epoch;
+    private final CountDownLatch closed;
+    private final Set<NodeId> subscribed = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param epoch supplies the current epoch
+     * @param closed released when this node stops serving
+     */
+    StandbyWatch(SyncReplication sync, Cluster cluster, LongSupplier epoch, CountDownLatch closed) {
+        this.sync = sync;
+        this.cluster = cluster;
+        this.epoch = epoch;
+        this.closed = closed;
+    }
+
+    /** Runs until this node stops serving. */
+    void run() {
+        try {
+            while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                Set<NodeId> candidates = otherCandidates();
+                sync.check(candidates, BootClock.nanos()).ifPresent(this::propose);
+                for (NodeId standby : candidates) {
+                    if (sync.needsAcks() && subscribed.add(standby)) {
+                        Workers.start("acks-" + standby, () -> keepSubscribed(standby));
+                    }
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private Set<NodeId> otherCandidates() {
+        ClusterConfig nodes = cluster.members().cluster();
+        return nodes.candidates().stream()
+                .filter(node -> !node.equals(nodes.self()))
+                .map(node -> new NodeId(node.name()))
+                .collect(Collectors.toSet());
+    }
+
+    private void propose(SynchronousStandbys.Awaited awaited) {
+        var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
+        cluster.events().post(event);
+    }
+
+    private boolean needsAcks() {
+        return closed.getCount() > 0 && sync.needsAcks();
+    }
+
+    private void keepSubscribed(NodeId standby) {
+        try {
+            while (needsAcks() && otherCandidates().contains(standby)) {
+                if (!runSubscription(standby)) {
+                    sync.onDisconnected(standby);
+                    boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            sync.onDisconnected(standby);
+            subscribed.remove(standby);
+        }
+    }
+
+    /**
+     * Subscribes to a standby and reads its keepalives until the reply stream, whose length is limited, ends or another
+     * link becomes the best one. The caller then subscribes again immediately. Returns false if no keepalive arrived.
+     */
+    private boolean runSubscription(NodeId standby) {
+        boolean receivedKeepalive = false;
+        var key = AckKey.random();
+        var self = new NodeId(cluster.members().cluster().self().name());
+        try (var subscription = AckSubscription.open(cluster.network(), self, standby, epoch.getAsLong(), key)) {
+            sync.subscribe(standby, subscription.link().local(), subscription.standbyAddress(), key);
+            while (needsAcks() && subscription.keepalives().read() >= 0) {
+                receivedKeepalive = true;
+                if (!subscription.link().equals(cluster.network().linkTo(standby))) {
+                    break;
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> standby + " is not acknowledging changelog entries: " + e.getMessage());
+        }
+        return receivedKeepalive;
+    }
+}

@@ -1,0 +1,199 @@
+package org.mfsha.linux.net;
+
+import static org.mfsha.linux.NativeFunction.INT;
+import static org.mfsha.linux.NativeFunction.LONG;
+import static org.mfsha.linux.NativeFunction.POINTER;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.mfsha.linux.NativeFunction;
+import org.mfsha.linux.SynchronousLibrary;
+
+/**
+ * Controls the interposer of one mfsmaster: the library that is preloaded into its process, and that holds its output.
+ * See {@code native/README.md} for the design, and {@code native/replication/control.c} for the functions.
+ *
+ * <p>Call {@link #open}, start mfsmaster with {@link #addTo its environment}, and call {@link #attach} when it is
+ * running. While the interposer is inactive, and after {@link #close}, the other methods have no effect. Times are
+ * nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
+ */
+public final class Interposer implements ReplyControl, AutoCloseable {
+    /** The library, which is always installed beside the agent's own. */
+    public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
+
+    /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_1";
+
+    private static final NativeFunction SIZE = SynchronousLibrary.bind("control_size", LONG);
+    private static final NativeFunction OPEN =
+            SynchronousLibrary.bind("control_open", INT, POINTER, POINTER, POINTER, INT, INT, INT);
+    private static final NativeFunction ATTACH = SynchronousLibrary.bind("control_attach", INT, POINTER, LONG);
+    private static final NativeFunction SET_LEASE = SynchronousLibrary.bind("control_set_lease", INT, POINTER, LONG);
+    private static final NativeFunction OBSERVE = SynchronousLibrary.bind("control_observe", INT, POINTER, POINTER);
+    private static final NativeFunction LOCK = SynchronousLibrary.bind("control_lock", INT, POINTER, POINTER);
+    private static final NativeFunction VOID_ACKS = SynchronousLibrary.bind("control_void_acks", INT, POINTER, LONG);
+    private static final NativeFunction UNLOCK = SynchronousLibrary.bind("control_unlock", INT, POINTER, LONG, LONG);
+    private static final NativeFunction SUBSCRIBE =
+            SynchronousLibrary.bind("control_subscribe", INT, POINTER, LONG, INT, INT, INT, INT, POINTER);
+    private static final NativeFunction CLOSE = SynchronousLibrary.bind("control_close", INT, POINTER);
+
+    private final Arena arena = Arena.ofAuto();
+    private final MemorySegment link = arena.allocate(SIZE.callUnchecked(), Long.BYTES);
+
+    /** A {@code struct progress}. It keeps its last values after {@link #close}. */
+    private final MemorySegment progress = arena.allocate(LONG, 1 + MAX_STANDBYS);
+
+    /** A {@code struct observation}. */
+    private final MemorySegment observation = arena.allocate(LONG, 4);
+
+    private final Optional<Path> socket;
+    private volatile Optional<String> problem;
+    private boolean isOpen;
+    private long leaseUntilNanos;
+
+    private Interposer(Optional<Path> socket, Optional<String> problem) {
+        this.socket = socket;
+        this.problem = problem;
+    }
+
+    /**
+     * Creates the shared memory, and the socket to which the library connects.
+     *
+     * @param socket the path of that socket, in a directory to which only root can write; an old file is replaced
+     * @param metaloggerPort mfsmaster's port for metaloggers, whose output is never held
+     * @param chunkserverPort mfsmaster's port for chunkservers
+     */
+    public static Interposer open(Path socket, int metaloggerPort, int chunkserverPort) throws IOException {
+        Path absolute = socket.toAbsolutePath();
+        var interposer = new Interposer(Optional.of(absolute), Optional.empty());
+        Files.deleteIfExists(absolute);
+        OPEN.call(
+                interposer.link,
+                interposer.arena.allocateFrom(String.valueOf(absolute.getParent())),
+                interposer.arena.allocateFrom(String.valueOf(absolute.getFileName())),
+                metaloggerPort,
+                chunkserverPort,
+                TransparentProxy.AGENT_PORT);
+        interposer.isOpen = true;
+        return interposer;
+    }
+
+    /** Returns the interposer of an mfsmaster that runs without the library, for the given reason. */
+    public static Interposer inactive(String reason) {
+        return new Interposer(Optional.empty(), Optional.of(reason));
+    }
+
+    /** Adds the variables that load the library to the environment of a new process. */
+    public void addTo(Map<String, String> environment) {
+        socket.ifPresent(path -> {
+            environment.merge("LD_PRELOAD", LIBRARY.toString(), (others, library) -> library + ":" + others);
+            environment.put(CHANNEL_VARIABLE, path.toString());
+        });
+    }
+
+    /**
+     * Passes the shared memory to the library, or becomes inactive if the process has not loaded it. Call this once,
+     * when the process is known to execute mfsmaster itself, and no longer a script that starts it.
+     *
+     * @throws IOException if the library is loaded but cannot be used; that mfsmaster would never reply
+     */
+    public synchronized void attach(long pid) throws IOException {
+        if (isOpen) {
+            if (ATTACH.call(link, pid) == 0) {
+                problem = Optional.of("mfsmaster has not loaded " + LIBRARY);
+                close();
+            }
+            Files.deleteIfExists(socket.orElseThrow());
+        }
+    }
+
+    /** Returns why the interposer is inactive, so that mfsmaster's output is not held; empty if it is active. */
+    public Optional<String> problem() {
+        return problem;
+    }
+
+    /** Lets mfsmaster send until the given time, unless it may already send for longer. */
+    public synchronized void extendLease(long untilNanos) {
+        setLease(Math.max(leaseUntilNanos, untilNanos));
+    }
+
+    /** Lets mfsmaster send until the given time at most. The limit is in effect when this returns. */
+    public synchronized void shortenLease(long untilNanos) {
+        setLease(Math.min(leaseUntilNanos, untilNanos));
+    }
+
+    private void setLease(long untilNanos) {
+        leaseUntilNanos = untilNanos;
+        callIfOpen(SET_LEASE, link, untilNanos);
+    }
+
+    @Override
+    public Progress lock() {
+        long[] values = read(LOCK, progress);
+        return new Progress(values[0], Arrays.stream(values).skip(1).boxed().toList());
+    }
+
+    @Override
+    public void voidAcks(int standby) {
+        callIfOpen(VOID_ACKS, link, (long) Objects.checkIndex(standby, MAX_STANDBYS));
+    }
+
+    @Override
+    public void unlock(BitSet awaited, long versionLimit) {
+        callIfOpen(UNLOCK, link, awaited.isEmpty() ? 0 : awaited.toLongArray()[0], versionLimit);
+    }
+
+    @Override
+    public synchronized void subscribe(int standby, InetSocketAddress local, InetSocketAddress remote, AckKey key)
+            throws IOException {
+        if (!isOpen) {
+            throw new IOException(problem.orElse("mfsmaster has stopped"));
+        }
+        SocketName localName = SocketName.of(local);
+        SocketName remoteName = SocketName.of(remote);
+        try (Arena callArena = Arena.ofConfined()) {
+            SUBSCRIBE.call(
+                    link,
+                    (long) Objects.checkIndex(standby, MAX_STANDBYS),
+                    localName.address(),
+                    localName.port(),
+                    remoteName.address(),
+                    remoteName.port(),
+                    key.toNative(callArena));
+        }
+    }
+
+    @Override
+    public Observation observe() {
+        long[] values = read(OBSERVE, observation);
+        Optional<Long> heldSince = values[1] == 0 ? Optional.empty() : Optional.of(values[1]);
+        return new Observation(values[0], heldSince, values[2], values[3]);
+    }
+
+    private synchronized long[] read(NativeFunction function, MemorySegment result) {
+        callIfOpen(function, link, result);
+        return result.toArray(LONG);
+    }
+
+    private synchronized void callIfOpen(NativeFunction function, Object... arguments) {
+        if (isOpen) {
+            function.callUnchecked(arguments);
+        }
+    }
+
+    /** Ends the lease for ever, and releases the shared memory. Does no disk I/O, and may leave the socket's file. */
+    @Override
+    public synchronized void close() {
+        callIfOpen(CLOSE, link);
+        isOpen = false;
+    }
+}

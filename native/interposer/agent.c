@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+/* Receives the shared memory from the agent and the acknowledgements from the standbys, and applies the conditions. */
+#include "interposer.h"
+
+#include "ack.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/un.h>
+
+#define ACK_BATCH 16
+
+static const struct control no_control;
+static struct status no_status;
+
+const struct control *control = &no_control;
+struct status *status = &no_status;
+
+static int channel = -1;
+
+static struct {
+    bool subscribed;
+    int socket;
+    uint64_t key[2];
+} standbys[MAX_STANDBYS];
+
+/* The highest version that the release condition has ever let pass. */
+static int64_t released;
+
+/*
+ * Connects to the agent that the environment names, and returns whether that has succeeded. It does not wait: the agent
+ * accepts the connection when mfsmaster has loaded its metadata.
+ */
+bool agent_connect(void) {
+    const char *path = getenv(CHANNEL_VARIABLE);
+    int file = path == NULL ? -1 : open(path, O_PATH | O_CLOEXEC);
+    if (file < 0) {
+        return false;
+    }
+    struct sockaddr_un address = {.sun_family = AF_UNIX}; /* The path itself may be too long for this. */
+    snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", file);
+    channel = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (channel >= 0 && connect(channel, (const struct sockaddr *) &address, sizeof address) < 0) {
+        agent_disconnect();
+    }
+    system_close(file);
+    return channel >= 0;
+}
+
+static void unsubscribe(int64_t standby) {
+    if (standbys[standby].subscribed) {
+        standbys[standby].subscribed = false;
+        system_close(standbys[standby].socket);
+    }
+}
+
+/* Closes all sockets, and stops using the shared memory. Nothing is released afterwards. */
+void agent_disconnect(void) {
+    for (int i = 0; i < MAX_STANDBYS; i++) {
+        unsubscribe(i);
+    }
+    if (channel >= 0) {
+        system_close(channel);
+    }
+    channel = -1;
+    control = &no_control;
+    status = &no_status;
+}
+
+/* Fills in the descriptors that the main loop must also wait for, and returns their number. */
+nfds_t agent_list_descriptors(struct pollfd *set) {
+    nfds_t count = 0;
+    for (int i = 0; i < MAX_STANDBYS; i++) {
+        if (standbys[i].subscribed) {
+            set[count++] = (struct pollfd) {standbys[i].socket, POLLIN, 0};
+        }
+    }
+    set[count++] = (struct pollfd) {channel, POLLIN, 0};
+    return count;
+}
+
+static void map_pages(int control_fd, int status_fd) {
+    void *control_page = mmap(NULL, sizeof *control, PROT_READ, MAP_SHARED, control_fd, 0);
+    void *status_page = mmap(NULL, sizeof *status, PROT_READ | PROT_WRITE, MAP_SHARED, status_fd, 0);
+    if (control_page == MAP_FAILED || status_page == MAP_FAILED) {
+        abort(); /* mfsmaster could never reply. Its exit lets another node take over. */
+    }
+    control = control_page;
+    status = status_page;
+    STORE(status->end, no_status.end);
+}
+
+static void subscribe(const struct subscription *message, int socket) {
+    unsubscribe(message->standby);
+    standbys[message->standby].subscribed = true;
+    standbys[message->standby].socket = socket;
+    memcpy(standbys[message->standby].key, message->key, sizeof message->key);
+    if (status->generations[message->standby] != message->generation) {
+        condition_restart_acks(status, message->standby, message->generation);
+    }
+}
+
+/*
+ * Handles one message from the agent. If mfsmaster has no free descriptor, the kernel discards a standby's socket. That
+ * standby then appears to be late until the agent renews the subscription.
+ */
+static void receive_message(void) {
+    struct subscription message;
+    int fds[2];
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof fds)];
+    } attachment;
+    struct iovec part = {&message, sizeof message};
+    struct msghdr envelope = {
+        .msg_iov = &part, .msg_iovlen = 1, .msg_control = &attachment, .msg_controllen = sizeof attachment};
+    ssize_t length = recvmsg(channel, &envelope, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    if (length == 0) {
+        agent_disconnect();
+    }
+    if (length != sizeof message || CMSG_FIRSTHDR(&envelope) == NULL) {
+        return;
+    }
+    size_t count = (attachment.header.cmsg_len - CMSG_LEN(0)) / sizeof *fds;
+    memcpy(fds, CMSG_DATA(&attachment.header), count * sizeof *fds);
+    if (control == &no_control && count == 2) {
+        map_pages(fds[0], fds[1]);
+    } else if (count == 1 && message.standby >= 0 && message.standby < MAX_STANDBYS) {
+        subscribe(&message, fds[--count]);
+    }
+    while (count > 0) {
+        system_close(fds[--count]);
+    }
+}
+
+/* Reads one batch only, so that a flood of forged datagrams cannot stop mfsmaster. */
+static void receive_acks(int standby) {
+    struct ack acks[ACK_BATCH];
+    struct iovec parts[ACK_BATCH];
+    struct mmsghdr messages[ACK_BATCH];
+    for (int i = 0; i < ACK_BATCH; i++) {
+        parts[i] = (struct iovec) {&acks[i], sizeof acks[i]};
+        messages[i] = (struct mmsghdr) {.msg_hdr = {.msg_iov = &parts[i], .msg_iovlen = 1}};
+    }
+    for (int i = recvmmsg(standbys[standby].socket, messages, ACK_BATCH, MSG_DONTWAIT, NULL) - 1; i >= 0; i--) {
+        if (messages[i].msg_len == sizeof acks[i]) {
+            uint64_t next = be64toh(acks[i].next);
+            if ((int64_t) next > status->acked[standby]
+                && be64toh(acks[i].mac) == siphash24(standbys[standby].key, next)) {
+                STORE(status->acked[standby], (int64_t) next);
+            }
+        }
+    }
+}
+
+/* Reads from those descriptors of agent_list_descriptors that poll has reported as ready. */
+void agent_receive(const struct pollfd *set, nfds_t count) {
+    const struct pollfd *next = set;
+    for (int i = 0; i < MAX_STANDBYS; i++) {
+        if (standbys[i].subscribed && next++->revents != 0) {
+            receive_acks(i);
+        }
+    }
+    if (set[count - 1].revents != 0) {
+        receive_message();
+    }
+}
+
+/*
+ * Returns what may be sent now. The lease is checked last: an entry that a standby has acknowledged before the end of
+ * the lease is known to the next leader, but a later one may not be.
+ */
+struct clearance agent_clearance(void) {
+    if (released < status->end) {
+        int64_t version = condition_evaluate(control, status);
+        released = version > released ? version : released;
+    }
+    int64_t now = clock_nanos(CLOCK_BOOTTIME);
+    return (struct clearance) {.now = now, .has_lease = now < LOAD(control->lease), .version = released};
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Holds mfsmaster's output to a client or a chunkserver until the entries on which it may depend are released.
+ *
+ * Nothing is copied. A write sends the messages that are cleared, or fails with EAGAIN, and mfsmaster offers the rest
+ * again later. When new output is first offered, it is marked with the current end of the changelog. Without the marks,
+ * a busy master would never send anything, because its end is always ahead of the standbys.
+ */
+#include "interposer.h"
+
+#include <netinet/in.h>
+
+/* The types of messages (MFSCommunication.h, 3.0.117 to 4.59.2). */
+#define MATOCS_CREATE 110
+#define MATOCS_DUPLICATE 130
+#define MATOCS_DUPTRUNC 170
+#define MATOCL_FUSE_REGISTER 401
+
+/* mfsmaster itself sends a keep-alive after this time, but only if it has no other output for the connection. */
+#define KEEP_ALIVE_INTERVAL (1000 * MILLISECOND)
+
+static struct connection connections[MAX_DESCRIPTORS];
+
+/* Returns the connection with this descriptor, or NULL if mfsmaster has not accepted one. */
+struct connection *connection_find(int fd) {
+    return fd >= 0 && fd < MAX_DESCRIPTORS && connections[fd].role != NO_CONNECTION ? &connections[fd] : NULL;
+}
+
+/* Starts to track a connection that mfsmaster has just accepted, and returns whether that is possible. */
+bool connection_open(int fd) {
+    struct sockaddr_in local = {0}, peer = {0};
+    socklen_t local_length = sizeof local, peer_length = sizeof peer;
+    if (fd >= MAX_DESCRIPTORS || getsockname(fd, (struct sockaddr *) &local, &local_length) < 0) {
+        return false;
+    }
+    getpeername(fd, (struct sockaddr *) &peer, &peer_length); /* It fails if the peer has already sent a reset. */
+    enum role role = CLIENT;
+    if (ntohs(local.sin_port) == control->metalogger_port) {
+        role = METALOGGER;
+    } else if (ntohs(local.sin_port) == control->chunkserver_port) {
+        role = CHUNKSERVER;
+    } else if (ntohs(peer.sin_port) == control->agent_port) {
+        role = AGENT;
+    }
+    int64_t now = clock_nanos(CLOCK_BOOTTIME);
+    connections[fd] = (struct connection) {.role = role, .fd = fd, .active_at = now, .written_at = now};
+    return true;
+}
+
+/* Forgets a connection. Must be called before its descriptor is closed. */
+void connection_close(struct connection *connection) {
+    main_loop_unpark(connection);
+    connection->role = NO_CONNECTION;
+}
+
+/* Marks the output that is offered for the first time. If no mark is free, the last one is moved. */
+static void add_mark(struct connection *connection, int64_t offered, int64_t now) {
+    int count = connection->mark_count;
+    if (offered <= connection->cleared || (count > 0 && offered <= connection->marks[count - 1].offset)) {
+        return;
+    }
+    int64_t version = connection->role == AGENT ? 0 : status->end;
+    if (count == 0 || (count < MAX_MARKS && connection->marks[count - 1].version != version)) {
+        connection->marks[connection->mark_count++].since = now;
+    }
+    connection->marks[connection->mark_count - 1].offset = offered;
+    connection->marks[connection->mark_count - 1].version = version;
+}
+
+/* Returns whether the output before the first mark may be sent. */
+bool connection_can_resume(const struct connection *connection, const struct clearance *clearance) {
+    return connection->mark_count > 0 && clearance->has_lease && connection->marks[0].version <= clearance->version;
+}
+
+static void remove_first_mark(struct connection *connection) {
+    connection->mark_count--;
+    memmove(connection->marks, connection->marks + 1, (size_t) connection->mark_count * sizeof *connection->marks);
+}
+
+static void clear_marks(struct connection *connection, const struct clearance *clearance) {
+    while (connection_can_resume(connection, clearance)) {
+        connection->cleared = connection->marks[0].offset;
+        REPORT(status->waited, status->waited + clearance->now - connection->marks[0].since);
+        REPORT(status->waits, status->waits + 1);
+        remove_first_mark(connection);
+    }
+}
+
+/*
+ * Clears the commands to create a chunk that are next in line, without waiting for a standby. A chunk that belongs to
+ * no file is harmless. But if the standby knows of a chunk that no chunkserver was asked to create, the client that
+ * writes to it hangs after a takeover; and if the chunk was to be a duplicate, its file loses the original's data.
+ */
+static void clear_chunk_creations(struct connection *connection, const struct iovec *parts, int count) {
+    int64_t offset = connection->sent;
+    for (int i = 0; i < count && offset <= connection->cleared; offset += (int64_t) parts[i++].iov_len) {
+        int64_t type = offset == connection->cleared ? message_type(&parts[i]) : -1;
+        if (type == MATOCS_CREATE || type == MATOCS_DUPLICATE || type == MATOCS_DUPTRUNC) {
+            connection->cleared += (int64_t) parts[i].iov_len;
+        }
+    }
+    while (connection->mark_count > 0 && connection->marks[0].offset <= connection->cleared) {
+        remove_first_mark(connection);
+    }
+}
+
+/* Sends the rest of the library's own message. Returns whether none is left; otherwise errno is set. */
+static bool flush_own(struct connection *connection) {
+    while (connection->own_length > 0) {
+        ssize_t sent = send(connection->fd, connection->own, connection->own_length, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (sent < 0) {
+            return false;
+        }
+        connection->own_length -= (size_t) sent;
+        memmove(connection->own, connection->own + sent, connection->own_length);
+    }
+    return true;
+}
+
+/*
+ * Sends the library's own messages that are due. A keep-alive (ANTOAN_NOP) prevents a peer whose replies are held from
+ * reconnecting and repeating its requests. None is sent without the lease, so that the peer looks for the next leader.
+ */
+void connection_send_own(struct connection *connection, const struct clearance *clearance) {
+    if (!flush_own(connection) || connection->in_message || !clearance->has_lease) {
+        return;
+    }
+    if (connection->held && connection->may_keep_alive
+        && clearance->now - connection->written_at >= KEEP_ALIVE_INTERVAL) {
+        uint8_t payload_bytes = connection->role == CHUNKSERVER ? 0 : 4; /* A client expects a message ID of 0. */
+        memset(connection->own, 0, sizeof connection->own);
+        connection->own[HEADER_BYTES - 1] = payload_bytes;
+        connection->own_length = HEADER_BYTES + payload_bytes;
+        connection->written_at = clearance->now;
+        flush_own(connection);
+    }
+}
+
+/* Returns the number of parts at the start that are cleared. */
+static int count_cleared(const struct connection *connection, const struct iovec *parts, int count) {
+    int cleared = 0;
+    for (int64_t offset = connection->sent; cleared < count; cleared++) {
+        if ((offset += (int64_t) parts[cleared].iov_len) > connection->cleared) {
+            break;
+        }
+    }
+    return cleared;
+}
+
+/* Sends parts, and returns how many were sent completely, or -1 with errno set if not a single byte was sent. */
+static int send_parts(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
+    ssize_t left = flush_own(connection) ? system_writev(connection->fd, parts, count) : -1;
+    if (left < 0) {
+        return -1;
+    }
+    connection->sent += left;
+    connection->written_at = now;
+    int done = 0;
+    for (; done < count && (size_t) left >= parts[done].iov_len; left -= (ssize_t) parts[done++].iov_len) {
+        connection->has_session = connection->has_session || message_type(&parts[done]) == MATOCL_FUSE_REGISTER;
+        connection->in_message = false;
+    }
+    connection->in_message |= left > 0;
+    return done;
+}
+
+/*
+ * Returns whether a keep-alive may precede a message. A mount does not expect one while it registers (mastercomm.c,
+ * fs_connect), and MooseFS 3's mfscli never does.
+ */
+static bool accepts_keep_alive(const struct connection *connection, const struct iovec *next) {
+    int64_t type = message_type(next);
+    return type >= 0 && type != MATOCL_FUSE_REGISTER && (connection->role == CHUNKSERVER || connection->has_session);
+}
+
+/* Like writev, but sends only the messages that may be sent now, and fails with EAGAIN if there are none. */
+ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count) {
+    const int64_t start = connection->sent;
+    int64_t offered = start;
+    for (int i = 0; i < count; i++) {
+        offered += (int64_t) parts[i].iov_len;
+    }
+    const struct clearance clearance = agent_clearance();
+    add_mark(connection, offered, clearance.now);
+    clear_marks(connection, &clearance);
+    if (connection->role == CHUNKSERVER && clearance.has_lease) {
+        clear_chunk_creations(connection, parts, count);
+    }
+
+    connection->held = false;
+    int cleared = count_cleared(connection, parts, count);
+    int done = cleared == 0 ? 0 : send_parts(connection, parts, cleared, clearance.now);
+    if (done < 0) {
+        return -1;
+    }
+    if (done == cleared && done < count) {
+        connection->held = true;
+        connection->may_keep_alive = accepts_keep_alive(connection, &parts[done]);
+        if (status->held_since == 0) {
+            REPORT(status->held_since, connection->marks[0].since);
+        }
+        /* During a long operation, mfsmaster writes without returning to its main loop (main.c, main_keep_alive). */
+        connection_send_own(connection, &clearance);
+    }
+    if (connection->sent == start && offered > start) {
+        errno = EAGAIN;
+        return -1;
+    }
+    return connection->sent - start;
+}

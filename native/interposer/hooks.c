@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The functions of the C library that the interposer replaces. Each behaves like the original, unless this is the main
+ * thread of a process that has connected to an agent.
+ */
+#undef _FORTIFY_SOURCE /* It defines some of these functions in the headers. */
+#include "interposer.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#define EXPORTED __attribute__((visibility("default")))
+
+/* The second name under which glibc exports fopen. */
+extern FILE *_IO_fopen(const char *name, const char *mode);
+
+static __thread bool active __attribute__((tls_model("initial-exec")));
+
+/* mfsmaster forks to save its metadata (metadata.c), and for its background writer (bgsaver.c). */
+static void deactivate(void) {
+    if (active) {
+        active = false;
+        agent_disconnect();
+    }
+}
+
+/* Runs before mfsmaster gives up root's privileges, which it needs to reach the agent's socket. */
+__attribute__((constructor)) static void activate(void) {
+    active = pthread_atfork(NULL, NULL, deactivate) == 0 && agent_connect();
+}
+
+static struct connection *connection_of(int fd) {
+    return active ? connection_find(fd) : NULL;
+}
+
+EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {
+    int fd = (int) syscall(SYS_accept4, (long) listener, address, length, 0L);
+    if (active && fd >= 0 && !connection_open(fd)) {
+        system_close(fd); /* Its output could not be held. */
+        errno = ECONNABORTED;
+        return -1;
+    }
+    return fd;
+}
+
+EXPORTED int close(int fd) {
+    struct connection *connection = connection_of(fd);
+    if (connection != NULL) {
+        connection_close(connection);
+    }
+    return system_close(fd);
+}
+
+EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
+    struct connection *connection = connection_of(fd);
+    if (connection == NULL || connection->role == METALOGGER) {
+        return system_writev(fd, parts, count);
+    }
+    return connection_write(connection, parts, count);
+}
+
+/* Outside its main loop, mfsmaster waits only for single descriptors (sockets.c, 3.0.117 to 4.59.2). */
+EXPORTED int poll(struct pollfd *set, nfds_t count, int timeout_millis) {
+    if (active && count > 1 && count <= MAX_DESCRIPTORS) {
+        return main_loop_poll(set, count, timeout_millis);
+    }
+    return system_poll(set, count, timeout_millis);
+}
+
+/* The name of poll in a program that was built with _FORTIFY_SOURCE, as Debian's packages are. */
+EXPORTED int __poll_chk(struct pollfd *set, nfds_t count, int timeout_millis, size_t set_bytes) {
+    if (count > set_bytes / sizeof *set) {
+        abort();
+    }
+    return poll(set, count, timeout_millis);
+}
+
+EXPORTED FILE *fopen(const char *name, const char *mode) {
+    if (active && mode[0] == 'a' && strcmp(name, "changelog.0.mfs") == 0) {
+        return changelog_open(name);
+    }
+    return _IO_fopen(name, mode);
+}
+
+EXPORTED FILE *fopen64(const char *name, const char *mode) {
+    return fopen(name, mode);
+}
+
+/* With CHANGELOG_SAVE_MODE = 2, mfsmaster syncs the descriptor of its changelog. */
+EXPORTED int fileno(FILE *stream) {
+    int fd;
+    return changelog_is_stream(stream, &fd) ? fd : fileno_unlocked(stream);
+}

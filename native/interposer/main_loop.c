@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Replaces the poll of mfsmaster's main loop (main.c, mainloop; 3.0.117 to 4.59.2), so that it also ends when a
+ * standby's acknowledgement releases a held reply.
+ *
+ * A held reply costs mfsmaster a second turn of its loop, and poll visits every connection in each turn. Idle
+ * connections are therefore parked in an epoll set, which poll sees as a single descriptor.
+ */
+#include "interposer.h"
+
+#include <sys/epoll.h>
+
+/* A connection without input for this long is parked. Parking and unparking it costs three system calls. */
+#define IDLE_TIME (20 * MILLISECOND)
+
+#define MAX_WAKEUPS 256
+
+/* The agent does not signal the end of a change of the release condition, which takes it some microseconds. */
+#define LOCKED_TIMEOUT_MILLIS 1
+
+/* The descriptors that are passed to the kernel, and for those of mfsmaster their positions in its own set. */
+static struct pollfd polled[MAX_DESCRIPTORS + 1 + AGENT_DESCRIPTORS];
+static int positions[MAX_DESCRIPTORS];
+
+/* The connections whose output is held. */
+static struct connection *held[MAX_DESCRIPTORS];
+
+static int parking = -1;
+static int64_t current_round;
+
+/* Must precede the closing of the descriptor, because a forked child may keep the socket open (epoll(7)). */
+void main_loop_unpark(struct connection *connection) {
+    if (connection->parked) {
+        epoll_ctl(parking, EPOLL_CTL_DEL, connection->fd, NULL);
+        connection->parked = false;
+    }
+}
+
+/* Parks or unparks a connection, and returns whether it is parked. If parking fails, it is polled as usual. */
+static bool update_parking(struct connection *connection, int events, int64_t now) {
+    if (events != POLLIN) {
+        main_loop_unpark(connection);
+    } else if (!connection->parked && now - connection->active_at >= IDLE_TIME) {
+        struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
+        parking = parking < 0 ? epoll_create1(EPOLL_CLOEXEC) : parking;
+        connection->parked = epoll_ctl(parking, EPOLL_CTL_ADD, connection->fd, &event) == 0;
+        connection->active_at = now;
+    }
+    return connection->parked;
+}
+
+/* Reports the events of the parked connections in mfsmaster's set, and returns for how many it has done so. */
+static int wake_parked(struct pollfd *set, int64_t now) {
+    struct epoll_event events[MAX_WAKEUPS];
+    int ready = 0;
+    for (int i = epoll_wait(parking, events, MAX_WAKEUPS, 0) - 1; i >= 0; i--) {
+        struct connection *connection = events[i].data.ptr;
+        main_loop_unpark(connection);
+        connection->active_at = now;
+        if (connection->round == current_round) {
+            set[connection->position].revents = (short) events[i].events; /* The flags have the same values. */
+            ready++;
+        }
+    }
+    return ready;
+}
+
+static bool can_resume_any(nfds_t held_count, const struct clearance *clearance) {
+    for (nfds_t i = 0; i < held_count; i++) {
+        if (connection_can_resume(held[i], clearance)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Reports the held connections as writable, and returns how many had no other event. mfsmaster then offers their
+ * output again, so that new replies get their marks in the same turn in which they were made.
+ */
+static int report_held(struct pollfd *set, nfds_t held_count) {
+    int ready = 0;
+    for (nfds_t i = 0; i < held_count; i++) {
+        struct pollfd *entry = &set[held[i]->position];
+        ready += entry->revents == 0;
+        entry->revents |= POLLOUT;
+    }
+    return ready;
+}
+
+/* Like poll, but may return 0 before the timeout. mfsmaster then only checks its timers. */
+int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
+    struct clearance clearance = agent_clearance();
+    nfds_t polled_count = 0, held_count = 0;
+    int64_t held_since = 0;
+    current_round++;
+    for (nfds_t i = 0; i < count; i++) {
+        struct connection *connection = connection_find(set[i].fd);
+        int events = set[i].events;
+        set[i].revents = 0;
+        if (connection != NULL) {
+            connection->position = (int) i;
+            connection->round = current_round;
+            if (connection->held || connection->own_length > 0) {
+                connection_send_own(connection, &clearance);
+            }
+            if (connection->held && (events & POLLOUT) != 0) {
+                events &= ~POLLOUT; /* The socket is writable, so the kernel would not wait at all. */
+                held[held_count++] = connection;
+                int64_t since = connection->marks[0].since;
+                held_since = held_since == 0 || since < held_since ? since : held_since;
+            }
+            if (update_parking(connection, events, clearance.now)) {
+                continue;
+            }
+        }
+        positions[polled_count] = (int) i;
+        polled[polled_count++] = (struct pollfd) {set[i].fd, (short) events, 0};
+    }
+    REPORT(status->held_since, held_since);
+    REPORT(status->polled_at, clearance.now);
+
+    if (can_resume_any(held_count, &clearance)) {
+        timeout_millis = 0;
+    } else if (held_count > 0 && LOAD(control->sequence) % 2 != 0 && timeout_millis != 0) {
+        timeout_millis = LOCKED_TIMEOUT_MILLIS;
+    }
+    struct pollfd *own = &polled[polled_count];
+    own[0] = (struct pollfd) {parking, POLLIN, 0};
+    nfds_t agent_count = agent_list_descriptors(own + 1);
+    if (system_poll(polled, polled_count + 1 + agent_count, timeout_millis) < 0) {
+        return -1;
+    }
+    agent_receive(own + 1, agent_count);
+
+    clearance = agent_clearance();
+    int ready = own[0].revents != 0 ? wake_parked(set, clearance.now) : 0;
+    for (nfds_t i = 0; i < polled_count; i++) {
+        if (polled[i].revents != 0) {
+            struct connection *connection = connection_find(polled[i].fd);
+            if (connection != NULL) {
+                connection->active_at = clearance.now;
+            }
+            set[positions[i]].revents = polled[i].revents;
+            ready++;
+        }
+    }
+    return ready > 0 || can_resume_any(held_count, &clearance) ? ready + report_held(set, held_count) : 0;
+}

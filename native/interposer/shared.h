@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The interface between the interposer and the agent: two pages of shared memory, and the messages on their channel.
+ * Times are CLOCK_BOOTTIME nanoseconds. A version V stands for all changelog entries before V.
+ *
+ * The two processes share no mutex, because mfsmaster can be stopped at any instruction. Each page has one writer.
+ */
+#ifndef MFSHA_SHARED_H
+#define MFSHA_SHARED_H
+
+#include <stdint.h>
+#include <time.h>
+
+/*
+ * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
+ * the library of another release stays inactive. Interposer.java has the name too.
+ */
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_1"
+
+#define MAX_STANDBYS 16 /* also in ReplyControl.java */
+
+/* Sequentially consistent accesses. The test of all interleavings replaces them. */
+#ifndef LOAD
+#define LOAD(field) __atomic_load_n(&(field), __ATOMIC_SEQ_CST)
+#define STORE(field, value) __atomic_store_n(&(field), (value), __ATOMIC_SEQ_CST)
+#endif
+
+/* Written by the agent. The page is sealed, so that mfsmaster's process cannot write to it. */
+struct control {
+    int64_t lease; /* nothing is released from this time on */
+
+    /* The release condition, which the agent changes only while the sequence number is odd. */
+    int64_t sequence;
+    int64_t awaited;                   /* bit mask of the standbys whose acknowledgements are required */
+    int64_t limit;                     /* if no standby is awaited, the version up to which replies are released */
+    int64_t generations[MAX_STANDBYS]; /* incremented to void what a standby has acknowledged so far */
+
+    /* These do not change after the interposer has received the page. */
+    int64_t metalogger_port;  /* connections to this port are not held */
+    int64_t chunkserver_port; /* connections to any port but these two are those of clients */
+    int64_t agent_port;       /* the source port of the agent's own connections, which wait for no standby */
+};
+
+/* Written by the interposer. The agent uses these values only as numbers, and never as sizes or indexes. */
+struct status {
+    int64_t end;                       /* the version of mfsmaster's next entry; 0 until it has written one */
+    int64_t acked[MAX_STANDBYS];       /* the version that each standby has acknowledged, or 0 */
+    int64_t generations[MAX_STANDBYS]; /* the generation to which each acknowledgement belongs */
+    int64_t polled_at;                 /* the last time at which mfsmaster's main loop was running */
+    int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
+    int64_t waited;                    /* the total time for which replies have waited */
+    int64_t waits;                     /* the number of those waits */
+};
+
+/*
+ * A message from the agent. The first one carries the descriptors of the two pages, and its content is ignored. Each
+ * further one carries a UDP socket on which a standby's acknowledgements arrive, and replaces the standby's last one.
+ */
+struct subscription {
+    int64_t standby; /* from 0 to MAX_STANDBYS - 1 */
+    int64_t generation;
+    uint64_t key[2];
+};
+
+/*
+ * Returns the version up to which the release condition lets replies pass, or 0 if the agent is changing the condition.
+ * Only the interposer calls this.
+ *
+ * The result is computed from values that were in the status page before the sequence number was found to be even. An
+ * agent that makes the number odd later therefore reads these values or higher ones, and so knows an upper bound of
+ * everything that has been released, or will be until it makes the number even again.
+ */
+static inline int64_t condition_evaluate(const struct control *control, const struct status *status) {
+    int64_t sequence = LOAD(control->sequence);
+    int64_t awaited = LOAD(control->awaited);
+    int64_t version = awaited == 0 ? LOAD(control->limit) : INT64_MAX;
+    for (int i = 0; i < MAX_STANDBYS && awaited >> i != 0; i++) {
+        if ((awaited >> i & 1) != 0) {
+            int64_t acked = LOAD(control->generations[i]) == status->generations[i] ? status->acked[i] : 0;
+            version = acked < version ? acked : version;
+        }
+    }
+    if (sequence % 2 != 0 || LOAD(control->sequence) != sequence) {
+        return 0;
+    }
+    return version < status->end ? version : status->end;
+}
+
+/* Starts a new generation of a standby's acknowledgements. Only the interposer calls this. */
+static inline void condition_restart_acks(struct status *status, int64_t standby, int64_t generation) {
+    STORE(status->acked[standby], 0); /* first, so that the agent cannot take the old value for a new one */
+    STORE(status->generations[standby], generation);
+}
+
+/* The values on which the agent bases a change of the release condition. */
+struct progress {
+    int64_t end;
+    int64_t acked[MAX_STANDBYS];
+};
+
+/* Keeps the interposer from raising the released version, and then reads the progress. Only the agent calls this. */
+static inline void condition_lock(struct control *control, const struct status *status, struct progress *progress) {
+    STORE(control->sequence, control->sequence | 1);
+    progress->end = LOAD(status->end);
+    for (int i = 0; i < MAX_STANDBYS; i++) {
+        progress->acked[i] = LOAD(status->generations[i]) == control->generations[i] ? LOAD(status->acked[i]) : 0;
+    }
+}
+
+/* Voids a standby's acknowledgements. Only the agent calls this, after condition_lock. */
+static inline void condition_void_acks(struct control *control, int64_t standby) {
+    STORE(control->generations[standby], control->generations[standby] + 1);
+}
+
+/* Sets the release condition, and lets the interposer apply it. Only the agent calls this, after condition_lock. */
+static inline void condition_unlock(struct control *control, int64_t awaited, int64_t limit) {
+    STORE(control->awaited, awaited);
+    STORE(control->limit, limit);
+    STORE(control->sequence, control->sequence + 1);
+}
+
+static inline int64_t clock_nanos(clockid_t clock) {
+    struct timespec now;
+    clock_gettime(clock, &now);
+    return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+}
+
+#endif

@@ -1,0 +1,191 @@
+/*
+ * The agent's end of the interface to the interposer of one mfsmaster; see ../interposer/shared.h. No function blocks.
+ * The caller must not run two of them at the same time.
+ */
+#define _GNU_SOURCE
+#include "synchronous.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+
+/* A wrapper script and each program that it runs connect too. */
+#define BACKLOG 128
+
+/* Interposer.java reads this as an array of 64-bit numbers. */
+struct observation {
+    int64_t polled_at, held_since, waited, waits;
+};
+
+struct link {
+    int listener, channel;
+    int page_fds[2];
+    struct control *control;
+    const struct status *status;
+};
+
+int64_t control_size(void) {
+    return sizeof(struct link);
+}
+
+static void close_if_open(int *fd) {
+    int error = errno;
+    if (*fd >= 0) {
+        close(*fd);
+    }
+    *fd = -1;
+    errno = error;
+}
+
+/*
+ * Creates and maps a page, and returns NULL if that fails. The other process must not be able to truncate it, because
+ * the next access would then kill this one with SIGBUS (memfd_create(2)).
+ */
+static void *create_page(int *fd, size_t bytes, int protection, int seals) {
+    *fd = memfd_create("mfsha-interposer", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (*fd < 0 || ftruncate(*fd, (off_t) bytes) < 0) {
+        return NULL;
+    }
+    void *page = mmap(NULL, bytes, protection, MAP_SHARED | MAP_POPULATE, *fd, 0);
+    if (page == MAP_FAILED) {
+        return NULL;
+    }
+    if (fcntl(*fd, F_ADD_SEALS, seals | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) < 0) {
+        munmap(page, bytes);
+        return NULL;
+    }
+    return page;
+}
+
+/* Ends the lease, and releases all resources. No other function may be called afterwards. */
+int control_close(struct link *link) {
+    if (link->control != NULL) {
+        STORE(link->control->lease, 0);
+        munmap(link->control, sizeof *link->control);
+    }
+    if (link->status != NULL) {
+        munmap((void *) link->status, sizeof *link->status);
+    }
+    close_if_open(&link->listener);
+    close_if_open(&link->channel);
+    close_if_open(&link->page_fds[0]);
+    close_if_open(&link->page_fds[1]);
+    return 0;
+}
+
+/* Binds through the directory's descriptor, because the full path may be too long for a socket address. */
+static bool listen_at(struct link *link, const char *directory, const char *name) {
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int parent = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/%s", parent, name);
+    bool listening = parent >= 0
+        && (link->listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) >= 0
+        && fchmod(link->listener, S_IRUSR | S_IWUSR) == 0
+        && bind(link->listener, (const struct sockaddr *) &address, sizeof address) == 0
+        && listen(link->listener, BACKLOG) == 0;
+    close_if_open(&parent);
+    return listening;
+}
+
+/* Initializes a block of control_size() bytes, creates the pages, and listens at a new socket in the directory. */
+int control_open(
+    struct link *link, const char *directory, const char *name, int metaloggers, int chunkservers, int agent) {
+    *link = (struct link) {.listener = -1, .channel = -1, .page_fds = {-1, -1}};
+    link->control = create_page(&link->page_fds[0], sizeof *link->control, PROT_READ | PROT_WRITE, F_SEAL_FUTURE_WRITE);
+    link->status = link->control == NULL ? NULL : create_page(&link->page_fds[1], sizeof *link->status, PROT_READ, 0);
+    if (link->status == NULL || !listen_at(link, directory, name)) {
+        control_close(link);
+        return -1;
+    }
+    link->control->metalogger_port = metaloggers;
+    link->control->chunkserver_port = chunkservers;
+    link->control->agent_port = agent;
+    return 0;
+}
+
+static int send_descriptors(struct link *link, struct subscription message, const int *fds, size_t count) {
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof link->page_fds)];
+    } attachment = {0};
+    attachment.header =
+        (struct cmsghdr) {.cmsg_len = CMSG_LEN(count * sizeof *fds), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+    memcpy(CMSG_DATA(&attachment.header), fds, count * sizeof *fds);
+    struct iovec part = {&message, sizeof message};
+    struct msghdr envelope = {.msg_iov = &part,
+        .msg_iovlen = 1,
+        .msg_control = &attachment,
+        .msg_controllen = CMSG_SPACE(count * sizeof *fds)};
+    return sendmsg(link->channel, &envelope, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -1 : 0;
+}
+
+/* Returns whether the process has opened the connection, and has not executed another program since then. */
+static bool is_connection_of(int fd, int64_t pid) {
+    struct ucred peer;
+    socklen_t length = sizeof peer;
+    struct pollfd closed = {fd, POLLRDHUP, 0};
+    return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &length) == 0 && peer.pid == pid && poll(&closed, 1, 0) == 0;
+}
+
+/*
+ * Stops listening, and sends the pages to the interposer in the given process. Returns 1 if it has done so, and 0 if
+ * that process has not connected.
+ */
+int control_attach(struct link *link, int64_t pid) {
+    while (link->channel < 0) {
+        if ((link->channel = accept4(link->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) < 0) {
+            close_if_open(&link->listener);
+            return errno == EAGAIN ? 0 : -1;
+        }
+        if (!is_connection_of(link->channel, pid)) {
+            close_if_open(&link->channel);
+        }
+    }
+    close_if_open(&link->listener);
+    return send_descriptors(link, (struct subscription) {0}, link->page_fds, 2) < 0 ? -1 : 1;
+}
+
+int control_set_lease(struct link *link, int64_t until) {
+    STORE(link->control->lease, until);
+    return 0;
+}
+
+int control_observe(const struct link *link, struct observation *observation) {
+    const struct status *status = link->status;
+    *observation = (struct observation) {
+        LOAD(status->polled_at), LOAD(status->held_since), LOAD(status->waited), LOAD(status->waits)};
+    return 0;
+}
+
+int control_lock(struct link *link, struct progress *progress) {
+    condition_lock(link->control, link->status, progress);
+    return 0;
+}
+
+int control_void_acks(struct link *link, int64_t standby) {
+    condition_void_acks(link->control, standby);
+    return 0;
+}
+
+int control_unlock(struct link *link, int64_t awaited, int64_t limit) {
+    condition_unlock(link->control, awaited, limit);
+    return 0;
+}
+
+/*
+ * Passes a socket to the interposer that receives acknowledgements from one standby's address only. The local port is
+ * shared with the agent's own socket; the kernel prefers the connected socket.
+ */
+int control_subscribe(
+    struct link *link, int64_t standby, int local_address, int local_port, int address, int port, const uint64_t *key) {
+    struct subscription message = {standby, link->control->generations[standby], {key[0], key[1]}};
+    int fd = udp_connect(make_sockaddr(local_address, local_port), make_sockaddr(address, port));
+    int result = fd < 0 ? -1 : send_descriptors(link, message, &fd, 1);
+    close_if_open(&fd);
+    return result;
+}
