@@ -118,9 +118,11 @@ demo-debian11: build ## Run takeovers under load on the kernel and nftables of D
 # The ten minutes of `make bench` include the build.
 STARTED   := $(shell date +%s)
 
-bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, root)
+bench: host build ## Run missing benchmark trials for at most ten minutes, then update the documents (CELLS=optional, NEW=1, BASELINE=commit, root)
 	@scripts/setup --bench
-	@$(JAVA_ENV) $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
+	@$(if $(BASELINE),scripts/previous-release --baseline '$(BASELINE)')
+	@$(JAVA_ENV) $(if $(BASELINE),MFSHA_BASELINE=build/baseline/source) \
+	    $(LAB) org.mfsha.lab.bench.Bench --cells '$(or $(CELLS),default)' $(if $(filter-out 0,$(NEW)),--new) \
 	    --spent $$(( $$(date +%s) - $(STARTED) ))
 
 ##@ Release

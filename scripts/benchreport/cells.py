@@ -16,7 +16,7 @@ RECORD = {
     "outcome": {"ok", "timed-out", "failed"},
 }
 TURNS = {"operations_per_second": [int], "operations": int, "cpu_ms": {str: int}}
-LOAD = {"operation": {"read", "change"}, "connections": int, "plain": TURNS, "mfsha": TURNS}
+LOAD = {"operation": {"read", "change", "mixed"}, "connections": int, "plain": TURNS, "mfsha": TURNS}
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
 PROGRAMS = {"extract": int, "read": int, "remove": int}

@@ -48,10 +48,16 @@ class Data:
         reference = min(self.of_kind("stall"), key=lambda each: each.name != HEADLINE)
         return cell.environment == reference.environment
 
-    def loads(self, operation, connections):
-        """Returns one load of the overhead cell from each trial."""
+    def loads(self, operation, connections, idle):
+        """Returns one load of the overhead cell from each trial. Old trials had no idle connections."""
         loads = (load for trial in self.cell("overhead").values("loads") for load in trial)
-        return [load for load in loads if (load["operation"], load["connections"]) == (operation, connections)]
+        wanted = (operation, connections, idle)
+        return [load for load in loads if (load["operation"], load["connections"], load.get("idle_connections", 0)) == wanted]
+
+    def baseline(self, name):
+        """Returns the earlier commit that all trials of a cell were compared with, or None."""
+        commits = {result.get("baseline") for result in self.cell(name).results}
+        return commits.pop() if len(commits) == 1 else None
 
     def rounds(self, system, fault):
         """Returns all rounds of the site's jobs in which one kind of fault was injected into one system."""
@@ -61,10 +67,10 @@ class Data:
             raise NoData
         return rounds
 
-    def application_speeds(self, program):
-        """Returns for each trial the median of a program's speed with mfsha, in percent of that with plain MooseFS."""
+    def application_speeds(self, program, reference="plain"):
+        """Returns for each trial the median of a program's speed with mfsha, in percent of that in another cluster."""
         trials = self.cell("applications").values("turns_ms")
-        return [median(100 * turn["plain"][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
+        return [median(100 * turn[reference][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
 
     def text(self, name):
         if not (self.docs / name).exists():
@@ -144,13 +150,13 @@ class Figures:
         jobs = len(losses) * cell.parameters["jobs"]
         return f"{100 * sum(losses) / jobs:.1f} % ({sum(losses)} of {jobs} jobs in {len(losses)} host losses)"
 
-    def throughput(self, operation, connections):
-        """mfsha's throughput in percent of the plain mfsmaster's in the preceding turn."""
+    def throughput(self, operation, connections, idle="0", reference="plain"):
+        """mfsha's throughput in percent of that of the cluster `plain` or `baseline` in the same turn."""
         trials = (
-            zip(load["mfsha"]["operations_per_second"], load["plain"]["operations_per_second"])
-            for load in self._data.loads(operation, int(connections))
+            zip(load["mfsha"]["operations_per_second"], load[reference]["operations_per_second"])
+            for load in self._data.loads(operation, int(connections), int(idle))
         )
-        return f"{middle(middle(100 * mfsha / plain for mfsha, plain in turns) for turns in trials):.0f} %"
+        return f"{middle(middle(100 * mfsha / other for mfsha, other in turns) for turns in trials):.0f} %"
 
     def _idle(self, measurement, role):
         return middle(idle[role][measurement] for idle in self._data.cell("overhead").values("idle"))

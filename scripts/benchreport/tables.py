@@ -12,6 +12,12 @@ SITE_COLUMNS = {
     ("mfsha", "host-lost-with-service"): "mfsha: service moves",
     ("plain", "host-lost-with-service"): "plain: service moves",
 }
+# The operation, the number of active connections and the number of idle ones.
+OVERHEAD_LOADS = [
+    ("read", 1, 0), ("change", 1, 0), ("read", 32, 0), ("mixed", 32, 0), ("change", 32, 0),
+    ("read", 1, 500), ("change", 1, 500), ("mixed", 32, 500),
+]
+OPERATIONS = {"read": "reads", "change": "changes", "mixed": "mixed"}
 # The prefix of the names of some jobs of a chaos run, and their description.
 SITE_JOBS = {
     "unrelated": "an unrelated job", "inbox": "the inbox", "images": "an image or snapshot", "appends": "an append",
@@ -99,33 +105,44 @@ def pacing(data):
     return table(["chunkservers", "registration", "metadata job", "small files", "stall", "errors", "registered"], rows)
 
 
-def overhead_row(data, operation, connections):
-    loads = data.loads(operation, connections)
+def baseline_header(data, name):
+    """Returns a list with the header of the column for a cell's baseline, or an empty list if it has none."""
+    commit = data.baseline(name)
+    return [f"relative to commit {commit[:8]}"] if commit else []
+
+
+def overhead_row(data, operation, connections, idle):
+    loads = data.loads(operation, connections, idle)
     rate = middle(median(load["plain"]["operations_per_second"]) for load in loads)
     micros = (
         median(1000 * load[cluster]["cpu_ms"][process] / load[cluster]["operations"] for load in loads)
         for cluster, process in (("plain", "mfsmaster"), ("mfsha", "mfsmaster"), ("mfsha", "agent"))
     )
-    ratio = Figures(data).throughput(operation, connections)
-    return [f"{operation}s", connections, f"{round(rate, -2):,.0f}", ratio, *(f"{each:.1f}" for each in micros)]
+    references = ["plain", "baseline"] if data.baseline("overhead") else ["plain"]
+    ratios = (Figures(data).throughput(operation, connections, idle, reference) for reference in references)
+    counts = f"{connections} and {idle} idle" if idle else connections
+    return [OPERATIONS[operation], counts, f"{round(rate, -2):,.0f}", *ratios, *(f"{each:.1f}" for each in micros)]
 
 
 def overhead(data):
     headers = [
-        "load", "connections", "plain, per second", "with mfsha",
+        "load", "connections", "plain, per second", "with mfsha", *baseline_header(data, "overhead"),
         "plain mfsmaster, µs", "mfsha's mfsmaster, µs", "leader's agent, µs",
     ]
-    return table(headers, [overhead_row(data, kind, count) for kind in ("read", "change") for count in (1, 32)])
+    return table(headers, [overhead_row(data, *load) for load in OVERHEAD_LOADS if data.loads(*load)])
 
 
 def applications(data):
     turns = [turn for trial in data.cell("applications").values("turns_ms") for turn in trial]
+    baseline = baseline_header(data, "applications")
     rows = []
     for program, command in {"extract": "`tar --extract`", "read": "`tar --compare`", "remove": "`rm -r`"}.items():
         speeds = data.application_speeds(program)
         times = (seconds(median(turn[system][program] for turn in turns)) for system in ("plain", "mfsha"))
         rows.append([command, *times, f"{median(speeds):.0f} %", f"{min(speeds):.0f} to {max(speeds):.0f} %"])
-    return table(["program", "plain, seconds", "mfsha, seconds", "speed with mfsha", "range of the trials"], rows)
+        if baseline:
+            rows[-1].append(f"{median(data.application_speeds(program, 'baseline')):.0f} %")
+    return table(["program", "plain, seconds", "mfsha, seconds", "speed with mfsha", "range of the trials", *baseline], rows)
 
 
 def median_size(trials, name):

@@ -3,7 +3,6 @@ package org.mfsha.lab.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,49 +14,46 @@ import org.mfsha.lab.system.Commands;
 
 /**
  * Times ordinary programs on a real mount, with mfsha's default settings and with a plain mfsmaster that has a
- * metalogger. Each turn runs on both clusters, and they alternate in going first.
+ * metalogger.
  *
- * @param plain a bare cluster with a metalogger
- * @param mfsha a cluster with a hot standby
  * @param archive a tar archive of a source tree, on a local disk
  */
-record ApplicationTrial(Lab plain, Lab mfsha, Path archive) {
+record ApplicationTrial(ComparedClusters clusters, Path archive) {
     private static final int TURNS = 4;
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final String CLIENT = "client1";
 
     /** About 500 files. Short turns keep changes in the machine's speed from favouring one cluster. */
     private static final String TREE = "agent/src/main";
 
-    /** Creates a trial that uses the committed sources of mfsha's agent, and warms up both clusters. */
-    static ApplicationTrial prepare(Lab plain, Lab mfsha, Path directory) throws IOException, InterruptedException {
+    /** Creates a trial that uses the committed sources of mfsha's agent, and warms up all clusters. */
+    static ApplicationTrial prepare(ComparedClusters clusters, Path directory)
+            throws IOException, InterruptedException {
         Path archive = Files.createDirectories(directory).resolve("tree.tar").toAbsolutePath();
         Commands.run("git", "-C", System.getProperty("mfsha.root"), "archive", "--output=" + archive, "HEAD", TREE);
-        var trial = new ApplicationTrial(plain, mfsha, archive);
-        trial.runPrograms(plain);
-        trial.runPrograms(mfsha);
+        var trial = new ApplicationTrial(clusters, archive);
+        for (Lab lab : clusters.labs().values()) {
+            trial.runPrograms(lab);
+        }
         return trial;
     }
 
     /** Runs the trial. It fails if replication was not synchronous throughout. */
     Result run() throws IOException, InterruptedException, TimeoutException {
-        mfsha.awaitSynchronous(TIMEOUT);
-        String leader = mfsha.awaitLeader(0, TIMEOUT).node();
-        long synchronousSince = mfsha.agent(leader).synchronousSinceMillis();
+        return clusters.measure(this::runTurns);
+    }
+
+    private Map<String, Object> runTurns() throws IOException, InterruptedException {
         List<Map<String, Object>> turns = new ArrayList<>();
         for (int turn = 0; turn < TURNS; turn++) {
             Map<String, Object> millis = new LinkedHashMap<>();
-            for (String system : turn % 2 == 0 ? List.of("plain", "mfsha") : List.of("mfsha", "plain")) {
-                millis.put(system, runPrograms(system.equals("plain") ? plain : mfsha));
+            for (String name : clusters.order(turn)) {
+                millis.put(name, runPrograms(clusters.lab(name)));
             }
             turns.add(millis);
         }
-        if (mfsha.agent(leader).synchronousSinceMillis() != synchronousSince) {
-            return Result.failed("replication was not synchronous during the whole trial");
-        }
         long entries =
                 Commands.run("tar", "--list", "--file=" + archive).lines().count();
-        return Result.ok(Map.of("entries", entries, "bytes", Files.size(archive), "turns_ms", turns));
+        return Map.of("entries", entries, "bytes", Files.size(archive), "turns_ms", turns);
     }
 
     /** Returns the duration of each program in milliseconds. Each gets a new mount, so that nothing is cached. */

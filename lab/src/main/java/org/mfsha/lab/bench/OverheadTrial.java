@@ -14,44 +14,74 @@ import org.mfsha.lab.experiment.Footprint;
 import org.mfsha.lab.system.HostProcess;
 
 /**
- * Compares mfsha's default settings with a plain mfsmaster that has no replica, and measures the idle agents. The load
- * alternates between the clusters, because the speed of a shared machine varies by 50 % within a minute.
- *
- * @param plain a bare cluster with MooseFS's default settings
- * @param mfsha a cluster with a hot standby
+ * Compares the throughput of mfsha's default settings with that of a plain mfsmaster that has no replica, and measures
+ * the idle agents.
  */
-record OverheadTrial(Lab plain, Lab mfsha) {
-    /** One connection measures the round trip of a request; many saturate mfsmaster. */
-    private static final List<Integer> CONNECTIONS = List.of(1, 32);
+record OverheadTrial(ComparedClusters clusters) {
+    /**
+     * One connection measures the round trip of a request; many saturate mfsmaster. The reads come last, so that the
+     * agents have finished their work on the changes when the idle time starts.
+     */
+    static final List<Load> LOADS = List.of(
+            new Load(28, 4, 500),
+            new Load(0, 1, 500),
+            new Load(1, 0, 500),
+            new Load(0, 32, 0),
+            new Load(0, 1, 0),
+            new Load(28, 4, 0),
+            new Load(32, 0, 0),
+            new Load(1, 0, 0));
 
-    private static final int TURNS = 6;
-    private static final Duration TURN = Duration.ofMillis(500);
-    private static final Duration IDLE = Duration.ofSeconds(25);
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final int TURNS = 4;
+    private static final Duration TURN = Duration.ofMillis(250);
+
+    /** Replies do not wait for the standby's mfsmaster. This pause keeps its backlog out of the next cluster's turn. */
+    private static final Duration PAUSE = Duration.ofMillis(50);
+
+    private static final Duration IDLE = Duration.ofSeconds(15);
+
+    /** The numbers of connections that read, that make changes, and that send only keep-alives. */
+    record Load(int readers, int writers, int idle) {
+        String operation() {
+            return writers == 0 ? "read" : readers == 0 ? "change" : "mixed";
+        }
+    }
 
     /** Runs the trial. It fails if replication was not synchronous throughout. */
     Result run() throws IOException, InterruptedException, TimeoutException {
-        mfsha.awaitSynchronous(TIMEOUT);
-        String leader = mfsha.awaitLeader(0, TIMEOUT).node();
-        long synchronousSince = mfsha.agent(leader).synchronousSinceMillis();
-        List<Map<String, Object>> loads = new ArrayList<>();
-        // The reads come last, so that the agents have finished their work on the changes when the idle time starts.
-        for (var operation : List.of(ProtocolLoad.Operation.CHANGE, ProtocolLoad.Operation.READ)) {
-            for (int connections : CONNECTIONS) {
-                loads.add(compare(leader, operation, connections));
+        return clusters.measure(() -> Map.of("loads", compare(LOADS), "idle", idleAgents()));
+    }
+
+    /** Runs each load on all clusters in turns, while the serving mfsmasters have a CPU of their own. */
+    List<Map<String, Object>> compare(List<Load> loads) throws IOException, InterruptedException, TimeoutException {
+        Map<String, Map<String, HostProcess>> processes = new LinkedHashMap<>();
+        for (var cluster : clusters.labs().entrySet()) {
+            processes.put(cluster.getKey(), leaderProcesses(cluster.getValue()));
+        }
+        List<Map<String, Object>> results = new ArrayList<>();
+        try (var cpu = new DedicatedCpu(clusters.labs().values())) {
+            cpu.assign(processes.values().stream()
+                    .map(each -> each.get("mfsmaster"))
+                    .map(HostProcess::pid)
+                    .toList());
+            for (Load load : loads) {
+                results.add(compare(load, processes));
             }
         }
+        return results;
+    }
+
+    private Map<String, Object> idleAgents() throws IOException, InterruptedException, TimeoutException {
+        Lab mfsha = clusters.lab(ComparedClusters.MFSHA);
+        String leader = ComparedClusters.leader(mfsha);
         Footprint before = Footprint.of(mfsha);
         Thread.sleep(IDLE); // This is the measured interval.
         Footprint after = Footprint.of(mfsha);
-        if (mfsha.agent(leader).synchronousSinceMillis() != synchronousSince) {
-            return Result.failed("replication was not synchronous during the whole trial");
-        }
         Map<String, Object> idle = new LinkedHashMap<>();
         idle.put("leader", usage(leader, before, after));
         idle.put("standby", usage(mfsha.otherCandidate(leader), before, after));
         idle.put("witness", usage("w1", before, after));
-        return Result.ok(Map.of("loads", loads, "idle", idle));
+        return idle;
     }
 
     private static Map<String, Long> usage(String host, Footprint before, Footprint after) {
@@ -61,27 +91,44 @@ record OverheadTrial(Lab plain, Lab mfsha) {
                 "resident_kib", after.residentKib().get(agent));
     }
 
-    private Map<String, Object> compare(String leader, ProtocolLoad.Operation operation, int connections)
+    private Map<String, Object> compare(Load load, Map<String, Map<String, HostProcess>> processes)
             throws IOException, InterruptedException {
-        try (ProtocolLoad plainLoad = ProtocolLoad.connect(plain, operation, connections);
-                ProtocolLoad mfshaLoad = ProtocolLoad.connect(mfsha, operation, connections)) {
-            // These turns let the JIT compilers run, and the agent record the new connections.
-            plainLoad.run(TURN);
-            mfshaLoad.run(TURN);
-            var without = new Turns(plainLoad, Map.of("mfsmaster", master(plain, SystemUnderTest.FIRST_LEADER)));
-            HostProcess agent = mfsha.processes(leader, ProcessSelector.AGENT).getFirst();
-            var with = new Turns(mfshaLoad, Map.of("mfsmaster", master(mfsha, leader), "agent", agent));
+        Map<String, ProtocolLoad> clients = new LinkedHashMap<>();
+        try {
+            for (String name : clusters.order(0)) {
+                clients.put(name, ProtocolLoad.connect(clusters.lab(name), load));
+            }
+            // These turns let the JIT compilers run, and the agents record the new connections.
+            for (ProtocolLoad client : clients.values()) {
+                client.run(TURN);
+            }
+            Map<String, Turns> turns = new LinkedHashMap<>();
+            clients.forEach((name, client) -> turns.put(name, new Turns(client, processes.get(name))));
             for (int turn = 0; turn < TURNS; turn++) {
-                without.runNext();
-                with.runNext();
+                for (String name : clusters.order(turn)) {
+                    Thread.sleep(PAUSE);
+                    turns.get(name).runNext();
+                }
             }
             Map<String, Object> result = new LinkedHashMap<>();
-            result.put("operation", Trial.id(operation));
-            result.put("connections", connections);
-            result.put("plain", without.result());
-            result.put("mfsha", with.result());
+            result.put("operation", load.operation());
+            result.put("connections", load.readers() + load.writers());
+            result.put("idle_connections", load.idle());
+            turns.forEach((name, each) -> result.put(name, each.result()));
             return result;
+        } finally {
+            for (ProtocolLoad client : clients.values()) {
+                client.close();
+            }
         }
+    }
+
+    private static Map<String, HostProcess> leaderProcesses(Lab lab)
+            throws IOException, InterruptedException, TimeoutException {
+        String leader = ComparedClusters.leader(lab);
+        Map<String, HostProcess> processes = new LinkedHashMap<>(Map.of("mfsmaster", master(lab, leader)));
+        lab.processes(leader, ProcessSelector.AGENT).forEach(agent -> processes.put("agent", agent));
+        return processes;
     }
 
     /** Returns the process that serves the clients. Its children, such as the changelog writer, can use other CPUs. */

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
+import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.control.JsonFields;
 import org.mfsha.lab.experiment.Chaos;
 import org.mfsha.lab.experiment.Demo;
@@ -191,9 +192,7 @@ public final class TrialRunner extends Experiment {
     /** All trials of a process share their clusters, because an agent needs minutes to compile its periodic tasks. */
     Result overhead() throws IOException, InterruptedException, TimeoutException {
         if (overhead.isEmpty()) {
-            LabCleanup plain = guard(Lab.up(nextCluster().asBare().withHosts(1, 0, 2, 2)), "overhead-plain");
-            LabCleanup mfsha = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 2)), "overhead-mfsha");
-            overhead = Optional.of(new OverheadTrial(plain.lab(), mfsha.lab()));
+            overhead = Optional.of(new OverheadTrial(startCompared("overhead", 0)));
         }
         return overhead.get().run();
     }
@@ -201,12 +200,36 @@ public final class TrialRunner extends Experiment {
     /** All trials of a process share their clusters, as those of {@link #overhead} do. */
     Result applications() throws IOException, InterruptedException, TimeoutException {
         if (applications.isEmpty()) {
-            LabCleanup plain = guard(
-                    Lab.up(nextCluster().asBare().withHosts(1, 0, 2, 1).withMetaloggers(1)), "applications-plain");
-            LabCleanup mfsha = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 1)), "applications-mfsha");
-            applications = Optional.of(ApplicationTrial.prepare(plain.lab(), mfsha.lab(), output()));
+            applications = Optional.of(ApplicationTrial.prepare(startCompared("applications", 1), output()));
         }
         return applications.get().run();
+    }
+
+    /**
+     * Starts the clusters of a comparison. They include a baseline if the variable {@code MFSHA_BASELINE} names a built
+     * checkout.
+     *
+     * @param metaloggers the number of metaloggers in the plain cluster
+     */
+    ComparedClusters startCompared(String cell, int metaloggers) throws IOException, InterruptedException {
+        Optional<Path> baseline = Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
+                .map(Path::of)
+                .map(Path::toAbsolutePath);
+        Map<String, LabSpec> specs = new LinkedHashMap<>();
+        specs.put(ComparedClusters.MFSHA, nextCluster().withHosts(2, 1, 2, 1));
+        specs.put(
+                ComparedClusters.PLAIN,
+                nextCluster().asBare().withHosts(1, 0, 2, 1).withMetaloggers(metaloggers));
+        baseline.ifPresent(checkout -> specs.put(
+                ComparedClusters.BASELINE,
+                nextCluster().withHosts(2, 1, 2, 1).withAgentProgram(checkout.resolve("bin/mfsha"))));
+        Map<String, Lab> labs = new LinkedHashMap<>();
+        for (var spec : specs.entrySet()) {
+            labs.put(
+                    spec.getKey(),
+                    guard(Lab.up(spec.getValue()), cell + "-" + spec.getKey()).lab());
+        }
+        return new ComparedClusters(labs, baseline);
     }
 
     private LabCleanup guard(Lab lab, String name) {

@@ -286,6 +286,38 @@ class ReportIT {
     }
 
     @Test
+    void overheadSeparatesLoadsWithIdleConnectionsAndComparesWithTheBaseline() throws Exception {
+        Files.writeString(readme, "<!-- overhead -->\n<!-- end -->\n");
+        String baseline = "'baseline': {'operations_per_second': [500, 100, 450]}, 'mfsha': ";
+        String trial = overheadTrial()
+                .replaceFirst("\"change\", \"connections\": 32", "\"mixed\", \"connections\": 32")
+                .replaceFirst("\"change\", ", "\"read\", \"idle_connections\": 500, ")
+                .replace("\"mfsha\": ", baseline.replace('\'', '"'))
+                .replace("\"loads\"", "\"baseline\": \"abcdef012345\", \"loads\"");
+        append("overhead", trial);
+        assertThat(report())
+                .contains("| with mfsha | relative to commit abcdef01 |")
+                .contains("| reads | 1 | 1,000 | 50 % | 200 % | 5.0 |")
+                .contains("| reads | 1 and 500 idle | 1,000 | 50 % | 200 % | 5.0 |")
+                .contains("| mixed | 32 | 1,000 | 50 % | 200 % | 5.0 |")
+                .doesNotContain("| changes |", "| mixed | 32 and");
+
+        append("overhead", trial.replace("abcdef", "fedcba"));
+        assertThat(report()).contains("| mixed | 32 | 1,000 | 50 % | 5.0 |").doesNotContain("relative to");
+    }
+
+    @Test
+    void applicationSpeedIsComparedWithTheBaseline() throws Exception {
+        Files.writeString(readme, "<!-- applications -->\n<!-- end -->\n");
+        String times = "{'extract': %d, 'read': 1, 'remove': 1}";
+        String result = ("{'baseline': 'abcdef012345', 'entries': 9, "
+                        + "'turns_ms': [{'plain': %s, 'mfsha': %s, 'baseline': %s}]}")
+                .formatted(times.formatted(1000), times.formatted(2000), times.formatted(3000));
+        append("applications", record("applications", "applications", result));
+        assertThat(report()).contains("| relative to commit abcdef01 |", "| 50 % | 50 to 50 % | 150 % |");
+    }
+
+    @Test
     void applicationSpeedComparesTheTwoSystemsWithinEachTurn() throws Exception {
         Files.writeString(readme, "<!-- applications -->\n<!-- end -->\n");
         String turn = "{'plain': {'extract': %d, 'read': 1, 'remove': 1}, "
