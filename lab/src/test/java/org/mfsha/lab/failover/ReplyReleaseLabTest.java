@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,6 +44,11 @@ class ReplyReleaseLabTest extends SharedClusterTests {
 
     /** How long a test watches for a reply that must not arrive. A reply that is not held takes a millisecond. */
     private static final Duration OBSERVATION_TIME = Duration.ofMillis(500);
+
+    private static final int FLUSHES = 50;
+
+    /** Spreads the requests over the flushes. */
+    private static final Duration REQUEST_INTERVAL = Duration.ofMillis(10);
 
     private final List<RawClient> clients = new ArrayList<>();
     private String currentMode = "on";
@@ -98,6 +105,42 @@ class ReplyReleaseLabTest extends SharedClusterTests {
                 .as("the new leader has the directory that was created while replication was cut")
                 .isFalse();
         assertUnanswered("although the directory was then lost", lost.request(), read);
+    }
+
+    @Test
+    void flushesOfTheLeadersRulesetReleaseNoReply() throws Exception {
+        useMode("strict");
+        RawClient writer = connect();
+        RawClient reader = connect();
+        createDirectory(writer);
+        cutReplication();
+        Change first = startChange(writer);
+        awaitEntry(first.name());
+
+        List<Request> held = new ArrayList<>(List.of(first.request()));
+        try (var executor = Executors.newSingleThreadExecutor()) {
+            Future<?> flushes = executor.submit(() -> {
+                run(leader, "sh", "-ec", "for i in $(seq " + FLUSHES + "); do nft flush ruleset; done");
+                return null;
+            });
+            do {
+                held.add(reader.lookup(first.name()));
+                held.add(startChange(writer).request());
+                Thread.sleep(REQUEST_INTERVAL);
+            } while (!flushes.isDone());
+            flushes.get();
+        }
+        watchForReplies();
+        assertThat(held.stream().filter(Request::isAnswered).count())
+                .as(Cluster.SAFETY_VIOLATION + ": replies to %d requests while replication was cut", held.size())
+                .isZero();
+
+        restoreReplication();
+        for (Request request : held) {
+            assertThat(request.await())
+                    .as("success after replication has resumed")
+                    .isTrue();
+        }
     }
 
     /** The standby remains able to acknowledge entries. It cannot take over, because the witness is frozen too. */

@@ -63,7 +63,6 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
     /** An event that occurs shortly before the leader's host fails. */
     enum PrecedingEvent {
         NOTHING,
-        FIREWALL_FLUSHED,
         STANDBY_REPLACED,
         /** In strict mode, the next leader blocks its clients from the start until it has a synchronous standby. */
         STRICT_MODE_ENABLED
@@ -84,8 +83,6 @@ class SynchronousReplicationLabTest extends SharedClusterTests {
     private void assertHostFailureLosesNothing(PrecedingEvent event) throws Exception {
         switch (event) {
             case NOTHING -> {}
-            case FIREWALL_FLUSHED ->
-                assertThat(cluster.on(leader, "nft", "flush", "ruleset")).returns(0, result -> result.exit());
             case STANDBY_REPLACED -> {
                 int logged = cluster.log(standby).length();
                 cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
