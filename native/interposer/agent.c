@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Receives the shared memory from the agent and the acknowledgements from the standbys, and applies the conditions. */
+/* Communicates with the agent, receives the acknowledgements of the standbys, and applies the release condition. */
 #include "interposer.h"
 
 #include "ack.h"
@@ -24,6 +24,10 @@ static struct {
     int socket;
     uint64_t key[2];
 } standbys[MAX_STANDBYS];
+
+/* The events that have not been sent yet. They are sent together, once in each turn of the main loop. */
+static struct event events[MAX_EVENTS];
+static size_t event_count;
 
 /* The highest version that the release condition has ever let pass. */
 static int64_t released;
@@ -165,6 +169,25 @@ void agent_receive(const struct pollfd *set, nfds_t count) {
     if (set[count - 1].revents != 0) {
         receive_message();
     }
+}
+
+/* Sends the events to the agent, unless it has not read the earlier ones. */
+void agent_flush_events(void) {
+    if (event_count > 0 && send(channel, events, event_count * sizeof *events, MSG_DONTWAIT | MSG_NOSIGNAL) > 0) {
+        event_count = 0;
+    }
+}
+
+/* Adds an event for the agent, and returns whether there was room for it. */
+bool agent_report(struct event event) {
+    if (event_count == MAX_EVENTS) {
+        agent_flush_events();
+    }
+    if (event_count == MAX_EVENTS) {
+        return false;
+    }
+    events[event_count++] = event;
+    return true;
 }
 
 /*

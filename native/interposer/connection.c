@@ -44,6 +44,7 @@ bool connection_open(int fd) {
     }
     int64_t now = clock_nanos(CLOCK_BOOTTIME);
     connections[fd] = (struct connection) {.role = role, .fd = fd, .active_at = now, .written_at = now};
+    connections[fd].peer = (int64_t) ntohl(peer.sin_addr.s_addr) << 16 | ntohs(peer.sin_port);
     return true;
 }
 
@@ -125,7 +126,14 @@ void connection_send_own(struct connection *connection, const struct clearance *
     if (!flush_own(connection) || connection->in_message || !clearance->has_lease) {
         return;
     }
-    if (connection->held && connection->may_keep_alive
+    while (chunkserver_has_deferred(connection)
+        && (connection->own_length = chunkserver_take_released(connection, connection->own)) > 0) {
+        connection->written_at = clearance->now;
+        if (!flush_own(connection)) {
+            return;
+        }
+    }
+    if (connection->wait != NO_WAIT && connection->may_keep_alive
         && clearance->now - connection->written_at >= KEEP_ALIVE_INTERVAL) {
         uint8_t payload_bytes = connection->role == CHUNKSERVER ? 0 : 4; /* A client expects a message ID of 0. */
         memset(connection->own, 0, sizeof connection->own);
@@ -164,6 +172,30 @@ static int send_parts(struct connection *connection, const struct iovec *parts, 
     return done;
 }
 
+/* Like send_parts, for a chunkserver. A message that is deferred counts as sent. */
+static int send_commands(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
+    int done = 0;
+    while (done < count) {
+        int passing = connection->in_message ? 1 : 0;
+        while (done + passing < count && chunkserver_may_send(connection, &parts[done + passing])) {
+            passing++;
+        }
+        if (passing > 0) {
+            int sent = send_parts(connection, parts + done, passing, now);
+            if (sent < passing) {
+                return sent < 0 && done == 0 ? -1 : done + (sent < 0 ? 0 : sent);
+            }
+            done += sent;
+        } else if (chunkserver_defer(connection, &parts[done])) {
+            connection->sent += (int64_t) parts[done++].iov_len;
+        } else {
+            connection->wait = FOR_AGENT;
+            break;
+        }
+    }
+    return done;
+}
+
 /*
  * Returns whether a keep-alive may precede a message. A mount does not expect one while it registers (mastercomm.c,
  * fs_connect), and MooseFS 3's mfscli never does.
@@ -187,18 +219,24 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
         clear_chunk_creations(connection, parts, count);
     }
 
-    connection->held = false;
+    connection->wait = NO_WAIT;
     int cleared = count_cleared(connection, parts, count);
-    int done = cleared == 0 ? 0 : send_parts(connection, parts, cleared, clearance.now);
+    int done = 0;
+    if (cleared > 0) {
+        done =
+            (connection->role == CHUNKSERVER ? send_commands : send_parts)(connection, parts, cleared, clearance.now);
+    }
     if (done < 0) {
         return -1;
     }
     if (done == cleared && done < count) {
-        connection->held = true;
-        connection->may_keep_alive = accepts_keep_alive(connection, &parts[done]);
+        connection->wait = FOR_RELEASE;
         if (status->held_since == 0) {
             REPORT(status->held_since, connection->marks[0].since);
         }
+    }
+    if (connection->wait != NO_WAIT) {
+        connection->may_keep_alive = accepts_keep_alive(connection, &parts[done]);
         /* During a long operation, mfsmaster writes without returning to its main loop (main.c, main_keep_alive). */
         connection_send_own(connection, &clearance);
     }

@@ -59,6 +59,15 @@ EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
     return connection_write(connection, parts, count);
 }
 
+EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
+    ssize_t length = syscall(SYS_read, (long) fd, buffer, capacity);
+    struct connection *connection = length > 0 ? connection_of(fd) : NULL;
+    if (connection != NULL && connection->role == CHUNKSERVER) {
+        chunkserver_scan_input(connection, buffer, (size_t) length);
+    }
+    return length;
+}
+
 /* Outside its main loop, mfsmaster waits only for single descriptors (sockets.c, 3.0.117 to 4.59.2). */
 EXPORTED int poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     if (active && count > 1 && count <= MAX_DESCRIPTORS) {

@@ -2,11 +2,12 @@
 /*
  * libmfsha-interposer: controls what mfsmaster sends, from inside its process (LD_PRELOAD). See ../README.md.
  *
- * hooks.c       the functions of the C library that are replaced
- * changelog.c   learns the version of each entry that mfsmaster writes
- * agent.c       receives the shared memory and the acknowledgements, and computes what may be released
- * connection.c  holds the output of one connection
- * main_loop.c   waits for mfsmaster's descriptors and for the acknowledgements
+ * hooks.c        the functions of the C library that are replaced
+ * changelog.c    learns the version of each entry that mfsmaster writes
+ * agent.c        communicates with the agent, receives the acknowledgements, and computes what may be released
+ * connection.c   holds the output of one connection
+ * chunkserver.c  defers single messages to a chunkserver until the agent releases them
+ * main_loop.c    waits for mfsmaster's descriptors and for the acknowledgements
  *
  * The library runs only on mfsmaster's single thread, and all its memory is static. It makes system calls directly,
  * because dlsym would bind it to the version of the build host's C library.
@@ -36,7 +37,12 @@
 #define HEADER_BYTES 8
 
 #define MAX_MARKS 4
-#define MAX_OWN_BYTES 20
+#define DELETION_BYTES 20
+#define MAX_OWN_BYTES DELETION_BYTES
+
+/* Above the default of CHUNKS_HARD_DEL_LIMIT, which is 25. Further deletions block their connection for a moment. */
+#define MAX_DELETIONS 32
+
 #define MILLISECOND INT64_C(1000000)
 
 /* For values that the agent only observes, and that need no ordering. */
@@ -51,11 +57,29 @@ struct mark {
     int64_t since;
 };
 
+/* The event for which the next message of a connection waits, other than space in the socket. */
+enum wait { NO_WAIT, FOR_RELEASE, FOR_AGENT };
+
+/* A deferred command to delete a chunk copy. */
+struct deletion {
+    int64_t serial;
+    uint8_t message[DELETION_BYTES];
+};
+
+/* Used by chunkserver.c. */
+struct chunkserver {
+    int deletion_count;
+    int input_length;
+    size_t skipped; /* the bytes of the current input message that remain to be skipped */
+    uint8_t input[DELETION_BYTES];
+    struct deletion deletions[MAX_DELETIONS];
+};
+
 /* A connection that mfsmaster has accepted. Offsets count the bytes of mfsmaster's output since then. */
 struct connection {
     enum role role;
     int fd;
-    bool held;           /* whether the last write stopped at the first mark */
+    enum wait wait;      /* as of the last write; FOR_RELEASE means that it has stopped at the first mark */
     bool in_message;     /* whether only a part of a message has been sent */
     bool has_session;    /* whether the peer has received a reply to its registration */
     bool may_keep_alive; /* whether the peer accepts a keep-alive in place of the first held message */
@@ -75,6 +99,9 @@ struct connection {
     int64_t cleared; /* the offset up to which they may succeed */
     int mark_count;
     struct mark marks[MAX_MARKS];
+
+    int64_t peer; /* the IPv4 address, followed by 16 bits for the port */
+    struct chunkserver chunkserver;
 };
 
 /* The conditions for sending, at one moment. */
@@ -96,6 +123,8 @@ void agent_disconnect(void);
 nfds_t agent_list_descriptors(struct pollfd *set);
 void agent_receive(const struct pollfd *set, nfds_t count);
 struct clearance agent_clearance(void);
+bool agent_report(struct event event);
+void agent_flush_events(void);
 
 /* changelog.c */
 FILE *changelog_open(const char *name);
@@ -108,6 +137,13 @@ void connection_close(struct connection *connection);
 ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count);
 bool connection_can_resume(const struct connection *connection, const struct clearance *clearance);
 void connection_send_own(struct connection *connection, const struct clearance *clearance);
+
+/* chunkserver.c */
+bool chunkserver_may_send(const struct connection *connection, const struct iovec *part);
+bool chunkserver_defer(struct connection *connection, const struct iovec *part);
+bool chunkserver_has_deferred(const struct connection *connection);
+size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);
+void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length);
 
 /* main_loop.c */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);

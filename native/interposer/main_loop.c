@@ -65,9 +65,21 @@ static int wake_parked(struct pollfd *set, int64_t now) {
     return ready;
 }
 
-static bool can_resume_any(nfds_t held_count, const struct clearance *clearance) {
+/* Returns the time since which the oldest reply waits for its release, or 0. */
+static int64_t oldest_hold(nfds_t held_count) {
+    int64_t oldest = 0;
     for (nfds_t i = 0; i < held_count; i++) {
-        if (connection_can_resume(held[i], clearance)) {
+        if (held[i]->wait == FOR_RELEASE && (oldest == 0 || held[i]->marks[0].since < oldest)) {
+            oldest = held[i]->marks[0].since;
+        }
+    }
+    return oldest;
+}
+
+/* Returns whether the write of any held connection should be repeated. */
+static bool can_resume_any(nfds_t held_count, const struct clearance *clearance, bool has_waited) {
+    for (nfds_t i = 0; i < held_count; i++) {
+        if (held[i]->wait == FOR_RELEASE ? connection_can_resume(held[i], clearance) : has_waited) {
             return true;
         }
     }
@@ -92,7 +104,6 @@ static int report_held(struct pollfd *set, nfds_t held_count) {
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     struct clearance clearance = agent_clearance();
     nfds_t polled_count = 0, held_count = 0;
-    int64_t held_since = 0;
     current_round++;
     for (nfds_t i = 0; i < count; i++) {
         struct connection *connection = connection_find(set[i].fd);
@@ -101,14 +112,12 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
         if (connection != NULL) {
             connection->position = (int) i;
             connection->round = current_round;
-            if (connection->held || connection->own_length > 0) {
+            if (connection->wait != NO_WAIT || connection->own_length > 0 || chunkserver_has_deferred(connection)) {
                 connection_send_own(connection, &clearance);
             }
-            if (connection->held && (events & POLLOUT) != 0) {
+            if (connection->wait != NO_WAIT && (events & POLLOUT) != 0) {
                 events &= ~POLLOUT; /* The socket is writable, so the kernel would not wait at all. */
                 held[held_count++] = connection;
-                int64_t since = connection->marks[0].since;
-                held_since = held_since == 0 || since < held_since ? since : held_since;
             }
             if (update_parking(connection, events, clearance.now)) {
                 continue;
@@ -117,10 +126,11 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
         positions[polled_count] = (int) i;
         polled[polled_count++] = (struct pollfd) {set[i].fd, (short) events, 0};
     }
-    REPORT(status->held_since, held_since);
+    agent_flush_events();
+    REPORT(status->held_since, oldest_hold(held_count));
     REPORT(status->polled_at, clearance.now);
 
-    if (can_resume_any(held_count, &clearance)) {
+    if (can_resume_any(held_count, &clearance, false)) {
         timeout_millis = 0;
     } else if (held_count > 0 && LOAD(control->sequence) % 2 != 0 && timeout_millis != 0) {
         timeout_millis = LOCKED_TIMEOUT_MILLIS;
@@ -145,5 +155,5 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
             ready++;
         }
     }
-    return ready > 0 || can_resume_any(held_count, &clearance) ? ready + report_held(set, held_count) : 0;
+    return ready > 0 || can_resume_any(held_count, &clearance, true) ? ready + report_held(set, held_count) : 0;
 }

@@ -35,6 +35,8 @@ struct control {
     int64_t limit;                     /* if no standby is awaited, the version up to which replies are released */
     int64_t generations[MAX_STANDBYS]; /* incremented to void what a standby has acknowledged so far */
 
+    int64_t recorded_deletions; /* the deferred deletions up to this serial number may be sent */
+
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
     int64_t chunkserver_port; /* connections to any port but these two are those of clients */
@@ -61,6 +63,19 @@ struct subscription {
     int64_t generation;
     uint64_t key[2];
 };
+
+/* InterposerEvent.java describes the events. */
+enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2 };
+
+/* A message from the interposer consists of 1 to MAX_EVENTS of these. */
+struct event {
+    int64_t kind;
+    int64_t connection;
+    int64_t value;
+    int64_t serial;
+};
+
+#define MAX_EVENTS 256 /* also in Interposer.java */
 
 /*
  * Returns the version up to which the release condition lets replies pass, or 0 if the agent is changing the condition.

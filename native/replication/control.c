@@ -177,6 +177,29 @@ int control_unlock(struct link *link, int64_t awaited, int64_t limit) {
     return 0;
 }
 
+int control_release_deletions(struct link *link, int64_t serial) {
+    STORE(link->control->recorded_deletions, serial);
+    return 0;
+}
+
+/* Returns the descriptor that becomes readable with the next events, plus 1; 0 if no events can arrive. */
+int control_event_source(const struct link *link) {
+    return link->channel + 1;
+}
+
+/* Reads the next events, and returns their number. */
+int control_receive(struct link *link, struct event events[MAX_EVENTS]) {
+    ssize_t length = link->channel < 0 ? 0 : recv(link->channel, events, MAX_EVENTS * sizeof *events, MSG_DONTWAIT);
+    if (length == 0 || (length < 0 && errno == ECONNRESET)) {
+        close_if_open(&link->channel); /* mfsmaster has exited. */
+        return 0;
+    }
+    if (length < 0) {
+        return errno == EAGAIN ? 0 : -1;
+    }
+    return (int) ((size_t) length / sizeof *events);
+}
+
 /*
  * Passes a socket to the interposer that receives acknowledgements from one standby's address only. The local port is
  * shared with the agent's own socket; the kernel prefers the connected socket.

@@ -64,12 +64,6 @@ public final class DeletionRecord {
     static final long LIFETIME = Duration.ofMinutes(10).toNanos();
 
     /**
-     * For this long after a node has stopped serving, it drops deletion commands. Commands of its former mfsmaster may
-     * still be in the kernel's queues, and the next leader would not learn of them.
-     */
-    static final long AFTERMATH = Duration.ofSeconds(2).toNanos();
-
-    /**
      * The maximum number of recorded deletions. It is enough for 2,000 chunkservers with MooseFS's default
      * CHUNKS_HARD_DEL_LIMIT.
      */
@@ -104,7 +98,6 @@ public final class DeletionRecord {
     private final Set<String> collectedFrom = new HashSet<>();
     private boolean serving;
     private long servingSince;
-    private long dropUntil;
     private long sweptAt;
     private long finishedSentAt;
     private long refreshAt;
@@ -131,22 +124,13 @@ public final class DeletionRecord {
         /** Returns whether a leader can be chosen without a quorum. */
         boolean isExternal();
 
-        boolean isLeader();
-
         boolean hasLease(long now);
 
         /** Sends a datagram, which may be lost. */
         void send(String node, Deletions message);
     }
 
-    /** A TCP segment from mfsmaster that waits in the kernel. Exactly one method is called, by any thread. */
-    public interface Segment {
-        void release();
-
-        void drop();
-    }
-
-    private record Held(long connection, long lastCommand, Segment segment) {}
+    private record Held(long number, Runnable release) {}
 
     private record Query(long serial, List<Deletion> after, long sentAt) {}
 
@@ -167,13 +151,7 @@ public final class DeletionRecord {
     public DeletionRecord(Environment environment, Duration lease, long now) {
         this.environment = environment;
         this.holdTimeout = lease.toNanos() + HOLD_MARGIN;
-        this.dropUntil = now;
         this.sweptAt = now;
-    }
-
-    /** Returns how long a command waits for a quorum, which is slightly longer than a lease. */
-    public Duration holdTimeout() {
-        return Duration.ofNanos(holdTimeout);
     }
 
     /**
@@ -181,7 +159,8 @@ public final class DeletionRecord {
      * the node becomes the leader, before chunkservers can register.
      */
     public synchronized void startServing(long now) {
-        stopServing(now);
+        stopServing();
+        sweep(now);
         serving = true;
         servingSince = now;
         finishedSentAt = now;
@@ -213,10 +192,9 @@ public final class DeletionRecord {
         });
     }
 
-    private void stopServing(long now) {
+    /** Ends the leader's work. The commands that are still held are never released. */
+    public synchronized void stopServing() {
         serving = false;
-        dropUntil = now + AFTERMATH;
-        held.forEach(waiting -> waiting.segment().drop());
         refreshedUpTo = Optional.empty();
         evictable.addAll(inherited);
         Stream.of(held, unconfirmed, unsent, unsentFinished, inherited, collectedFrom, silent)
@@ -225,30 +203,17 @@ public final class DeletionRecord {
     }
 
     /**
-     * Records the commands in a segment from the local mfsmaster, and releases the segment when that is safe. The
-     * commands of an unmanaged mfsmaster are released at once. The local record is enough for them, because only this
-     * node can adopt that mfsmaster. Call {@link #advance} soon afterwards.
+     * Records a command of the leader's mfsmaster. Call {@link #advance} soon afterwards.
+     *
+     * @param release runs when the command may be sent, with this record's lock held; commands are released in order
      */
-    public synchronized void offer(long connection, List<Deletion> found, Segment segment, long now) {
-        for (Deletion deletion : found) {
+    public synchronized void offer(Deletion deletion, Runnable release, long now) {
+        if (serving) {
             evictable.remove(deletion); // A repeated command counts as new.
             add(deletion, now);
-        }
-        if (!serving) {
-            if (!found.isEmpty() && now - dropUntil < 0) {
-                segment.drop();
-            } else {
-                segment.release();
-            }
-        } else if (found.isEmpty() && held.stream().noneMatch(waiting -> waiting.connection() == connection)) {
-            segment.release();
-        } else {
-            // A segment without a command also waits behind the held ones of its connection, because a retransmitted
-            // segment can contain the rest of a held command.
-            found.forEach(unsentFinished::remove);
-            unsent.addAll(found);
-            commands += found.size();
-            held.add(new Held(connection, commands, segment));
+            unsentFinished.remove(deletion);
+            unsent.add(deletion);
+            held.add(new Held(++commands, release));
         }
     }
 
@@ -352,10 +317,12 @@ public final class DeletionRecord {
         environment.send(node, Deletions.of(Kind.QUERY, query.serial(), query.after()));
     }
 
-    /**
-     * Returns the longest time until the next call of {@link #advance}. It is long only on an idle leader. A standby
-     * uses the short interval, because it can become the leader at any time.
-     */
+    /** Returns whether so many commands are held that the caller should offer no more for the moment. */
+    public synchronized boolean isBacklogged() {
+        return held.size() >= MAX_ENTRIES;
+    }
+
+    /** Returns the longest time until the next call of {@link #advance}. It is long only on an idle leader. */
     public synchronized Duration advanceInterval() {
         boolean idle = serving
                 && entries.isEmpty()
@@ -366,13 +333,10 @@ public final class DeletionRecord {
 
     /**
      * Removes expired deletions from the record. On the leader, it also sends the updates and queries that are due to
-     * the other nodes, and releases the TCP segments whose deletion commands need not wait any longer. A candidate
-     * calls this after each {@link #advanceInterval}.
+     * the other nodes, and releases the commands that need not wait any longer. The leader calls
+     * this after each {@link #advanceInterval}.
      */
     public synchronized void advance(long now) {
-        if (serving && !environment.isLeader()) {
-            stopServing(now);
-        }
         if (serving) {
             sendUpdates(now);
             repeatUpdates(now);
@@ -429,7 +393,7 @@ public final class DeletionRecord {
     }
 
     /**
-     * Releases the segments whose commands enough voters have confirmed. Nothing is released without the lease, because
+     * Releases the commands that enough voters have confirmed. Nothing is released without the lease, because
      * a successor may already have collected the records and would not learn of these commands.
      */
     private void releaseConfirmed(long now) {
@@ -448,8 +412,8 @@ public final class DeletionRecord {
         long confirmed = first == null
                 ? commands - unsent.size()
                 : first.message.serial() - first.message.running().size();
-        while (!held.isEmpty() && held.getFirst().lastCommand() <= confirmed) {
-            held.removeFirst().segment().release();
+        while (!held.isEmpty() && held.getFirst().number() <= confirmed) {
+            held.removeFirst().release().run();
         }
     }
 

@@ -39,7 +39,6 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamServer;
@@ -52,7 +51,6 @@ import org.mfsha.agent.replication.ChartsSync;
 import org.mfsha.agent.replication.OutdatedFilesMonitor;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
-import org.mfsha.agent.serving.DeletionRecorder;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.storage.Dissolution;
@@ -79,7 +77,6 @@ final class Candidate implements LocalNode {
     private final ReadinessMonitor readiness;
     private final VirtualIp virtualIp;
     private final ClientPathMonitor clientPaths;
-    private final DeletionRecorder deletions;
     private final UnmanagedMaster unmanagedMaster;
     private final OutdatedFilesMonitor outdatedFiles;
     private final VirtualIpMonitor virtualIpMonitor;
@@ -126,7 +123,6 @@ final class Candidate implements LocalNode {
         virtualIp.allowMetaloggers(config.metadataReaders());
         virtualIp.restrictLocalUsers(store.masterUid());
         this.clientPaths = new ClientPathMonitor(cluster, virtualIp);
-        this.deletions = new DeletionRecorder(virtualIp, cluster.deletions());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,
@@ -204,7 +200,6 @@ final class Candidate implements LocalNode {
     public void start(StreamHandler operations) throws IOException {
         charts.update(); // Before the first standby, which may take over at once.
         outdatedFiles.start();
-        Workers.startOptional("record-deletions", Workers.Priority.INHERITED, deletions::run);
         replica.start();
         verifyService.start();
         archiveService.start();
@@ -343,9 +338,6 @@ final class Candidate implements LocalNode {
                         configSync.problems(),
                         unmanagedMaster.problem().stream().toList(),
                         replica.problems(),
-                        deletions.problem().stream()
-                                .map(ProblemId.DELETIONS_UNVERIFIED::problem)
-                                .toList(),
                         verifyService.problems(),
                         archiveService.problems(),
                         outdatedFiles.problem().stream().toList(),
@@ -451,7 +443,6 @@ final class Candidate implements LocalNode {
         archiveService.close();
         outdatedFiles.close();
         replica.close();
-        deletions.close();
         virtualIp.close();
         hooks.close();
     }

@@ -32,11 +32,6 @@ record DeletionEnvironment(Members members, CurrentView view, Network network) i
     }
 
     @Override
-    public boolean isLeader() {
-        return view.get().leading().isPresent();
-    }
-
-    @Override
     public boolean hasLease(long now) {
         return view.get().leaseUntil().filter(until -> now < until).isPresent();
     }

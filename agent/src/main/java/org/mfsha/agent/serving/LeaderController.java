@@ -211,7 +211,8 @@ public final class LeaderController {
         boolean listening = false;
         Recovery.Predecessor predecessor =
                 request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports());
-        Recovery recovery = Recovery.prepare(virtualIp, predecessor, cluster.deletions(), settings);
+        Recovery recovery =
+                Recovery.prepare(virtualIp, predecessor, cluster.deletions(), master.interposer(), settings);
         request.phases().endPhase("prepare-proxy");
         try {
             // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.

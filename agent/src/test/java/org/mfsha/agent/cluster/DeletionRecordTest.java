@@ -39,7 +39,6 @@ class DeletionRecordTest {
         final String name;
         DeletionRecord record = new DeletionRecord(this, LEASE, now);
         boolean reachable = true;
-        boolean leader;
         boolean lease;
         int received;
 
@@ -49,13 +48,12 @@ class DeletionRecordTest {
         }
 
         void serve() {
-            leader = true;
             lease = true;
             record.startServing(now);
         }
 
         void fail() {
-            leader = false;
+            record.stopServing();
             lease = false;
             reachable = false;
         }
@@ -86,11 +84,6 @@ class DeletionRecordTest {
         @Override
         public boolean isExternal() {
             return external;
-        }
-
-        @Override
-        public boolean isLeader() {
-            return leader;
         }
 
         @Override
@@ -127,23 +120,12 @@ class DeletionRecordTest {
         }
     }
 
-    private void offer(Node node, String name, long connection, List<Deletion> found) {
-        var segment = new DeletionRecord.Segment() {
-            @Override
-            public void release() {
-                verdicts.add(name);
-            }
-
-            @Override
-            public void drop() {
-                verdicts.add(name + " dropped");
-            }
-        };
-        node.record.offer(connection, found, segment, now);
+    private void offer(Node node, String name, Deletion deletion) {
+        node.record.offer(deletion, () -> verdicts.add(name), now);
     }
 
     private void delete(Node node) {
-        offer(node, "deletion", CONNECTION, List.of(DELETION));
+        offer(node, "deletion", DELETION);
     }
 
     private Set<Deletion> takeOver(Node from, Node to) {
@@ -175,19 +157,17 @@ class DeletionRecordTest {
     }
 
     @Test
-    void holdsOnlyTheCommandsConnectionUntilAnotherVoterHasRecordedIt() {
+    void holdsCommandUntilAnotherVoterHasRecordedIt() {
         m2.reachable = false;
         witness.reachable = false;
         delete(m1);
-        offer(m1, "same connection", CONNECTION, List.of());
-        offer(m1, "other connection", CONNECTION + 1, List.of());
         run(400);
         assertThat(remote.received).isGreaterThan(1);
-        assertThat(verdicts).containsExactly("other connection");
+        assertThat(verdicts).isEmpty();
 
         witness.reachable = true;
         run(60);
-        assertThat(verdicts).containsExactly("other connection", "deletion", "same connection");
+        assertThat(verdicts).containsExactly("deletion");
         assertThat(takeOver(m1, m2)).containsExactly(DELETION);
     }
 
@@ -203,7 +183,7 @@ class DeletionRecordTest {
             m1.reachable = true;
             m1.serve();
             for (long chunk = 0; chunk < 400; chunk++) {
-                offer(m1, Long.toString(chunk), chunk % 3, List.of(new Deletion(chunk % 3, chunk)));
+                offer(m1, Long.toString(chunk), new Deletion(chunk % 3, chunk));
                 run(random.nextInt(20) == 0 ? 20 : 0);
             }
             Set<Long> released =
@@ -226,7 +206,7 @@ class DeletionRecordTest {
         m1.fail();
         run(10);
         delete(m1);
-        assertThat(verdicts).containsExactly("deletion dropped", "deletion dropped");
+        assertThat(verdicts).isEmpty();
     }
 
     @Test
@@ -237,7 +217,7 @@ class DeletionRecordTest {
         run(LEASE.toMillis() + 100);
         assertThat(verdicts).isEmpty();
         run(200);
-        offer(m1, "next", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        offer(m1, "next", new Deletion(CONNECTION, 8));
         run(10);
         assertThat(verdicts).containsExactly("deletion", "next");
 
@@ -255,14 +235,14 @@ class DeletionRecordTest {
         delete(m1);
         run(LEASE.toMillis() + 300);
         m1.record.reported("m2", true);
-        offer(m1, "after report", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        offer(m1, "after report", new Deletion(CONNECTION, 8));
         run(10);
         assertThat(verdicts).containsExactly("deletion", "after report");
 
         m1.reachable = true;
         run(1_100);
         m1.reachable = false;
-        offer(m1, "after reply", CONNECTION, List.of(new Deletion(CONNECTION, 9)));
+        offer(m1, "after reply", new Deletion(CONNECTION, 9));
         run(100);
         assertThat(verdicts).doesNotContain("after reply");
     }
@@ -271,11 +251,11 @@ class DeletionRecordTest {
     void leaderInheritsItsOwnDeletionsWhenTheirConnectionCloses() {
         assertThat(m1.record.awaitsReplies()).isFalse();
         delete(m1);
-        offer(m1, "open", CONNECTION + 1, List.of(new Deletion(CONNECTION + 1, 8)));
+        offer(m1, "open", new Deletion(CONNECTION + 1, 8));
         run(10);
         long listedAt = now;
         run(10);
-        offer(m1, "opened after the listing", CONNECTION + 2, List.of(new Deletion(CONNECTION + 2, 9)));
+        offer(m1, "opened after the listing", new Deletion(CONNECTION + 2, 9));
         assertThat(m1.record.awaitsReplies()).isTrue();
         m1.record.connectionsListed(Set.of(CONNECTION + 1), listedAt);
         m2.record.connectionsListed(Set.of(), now);
@@ -292,7 +272,8 @@ class DeletionRecordTest {
         List<Deletion> many = LongStream.range(0, DeletionRecord.MAX_ENTRIES)
                 .mapToObj(chunk -> new Deletion(CONNECTION + 1, -chunk))
                 .toList();
-        offer(m1, "many", CONNECTION + 1, many);
+        many.forEach(deletion -> offer(m1, "many", deletion));
+        assertThat(m1.record.isBacklogged()).isTrue();
         m1.serve();
 
         Set<Deletion> kept = m1.record.inherited();
@@ -303,7 +284,7 @@ class DeletionRecordTest {
 
     @Test
     void finishedAndExpiredDeletionsAreNotInherited() {
-        offer(m1, "reply missed", CONNECTION, List.of(new Deletion(CONNECTION, 8)));
+        offer(m1, "reply missed", new Deletion(CONNECTION, 8));
         run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);
         delete(m1);
         run(10);
@@ -314,14 +295,11 @@ class DeletionRecordTest {
     }
 
     @Test
-    void deletionsOfAdoptedMasterSurviveSecondTakeoverUntilVerified() {
-        m1.leader = false;
-        m1.restart();
+    void deletionsSurviveSecondTakeoverUntilVerified() {
         List<Deletion> many = LongStream.range(0, 3L * Deletions.MAX_ENTRIES)
                 .mapToObj(chunk -> new Deletion(CONNECTION, chunk))
                 .toList();
-        offer(m1, "unmanaged", CONNECTION, many);
-        assertThat(verdicts).containsExactly("unmanaged");
+        many.forEach(deletion -> offer(m1, "many", deletion));
 
         m1.serve();
         run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);

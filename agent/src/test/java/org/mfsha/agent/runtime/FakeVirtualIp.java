@@ -146,11 +146,6 @@ final class FakeVirtualIp implements VirtualIp {
     public void revealClientCloses() {}
 
     @Override
-    public SegmentQueue queueDeletions(Duration lease) throws IOException {
-        throw new IOException("no packet queues");
-    }
-
-    @Override
     public SegmentQueue queueChunkserverSegments() throws IOException {
         throw new IOException("no packet queues");
     }

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -49,34 +48,6 @@ public final class Firewall implements AutoCloseable {
 
     /** The time after which {@link Rule#BLOCK_INCOMING} expires. */
     public static final Duration BLOCK_TIMEOUT = Duration.ofSeconds(5);
-
-    /**
-     * The message types that make a chunkserver create a chunk, mapped to their lengths in bytes: MATOCS_CREATE,
-     * MATOCS_DUPLICATE and MATOCS_DUPTRUNC (MFSCommunication.h, 3.0.117 to 4.59.2).
-     */
-    private static final Map<Integer, Integer> CHUNK_CREATION_COMMANDS = Map.of(110, 20, 130, 32, 170, 36);
-
-    /**
-     * The lengths in bytes, by type, of frequent messages from mfsmaster that neither create nor delete a chunk, and
-     * that bypass the queue for deletions: ANTOAN_NOP, MATOCS_REGISTER_FIRST, the MATOCS_MASTER_ACK of a chunk list,
-     * MATOCS_SET_VERSION and MATOCS_TRUNCATE.
-     */
-    private static final Map<Integer, Integer> OTHER_FREQUENT_COMMANDS = Map.of(0, 8, 99, 16, 104, 9, 140, 24, 160, 28);
-
-    /** The type of CSTOMA_DELETE, a chunkserver's reply to a deletion. */
-    private static final int DELETION_REPLY = 121;
-
-    /**
-     * The usual offsets in bytes of a reply to a deletion within a TCP payload. It comes first, or follows other
-     * replies or a report of the chunkserver's load or space.
-     */
-    private static final List<Integer> DELETION_REPLY_OFFSETS = List.of(0, 13, 14, 17, 21, 34, 48, 51);
-
-    /**
-     * A segment may contain several commands, because mfsmaster sends all pending commands for a chunkserver in one
-     * write.
-     */
-    private static final int MAX_COMMANDS_PER_SEGMENT = 4;
 
     /** The length of an IP header without options. mfsmaster sets none. */
     private static final int IP_HEADER_BYTES = 20;
@@ -234,50 +205,6 @@ public final class Firewall implements AutoCloseable {
         rules.add("meta nfproto ipv4 tcp dport " + ports.chunkservers + " jump pacing_queue");
         var chain = new SegmentQueue.Chain("pacing", "input priority -1", rules);
         return SegmentQueue.open(tableName(), "pacing", List.of(chain), SegmentQueue.HEAD_BYTES, Duration.ZERO);
-    }
-
-    /**
-     * Creates a kernel queue for the deletions of chunk copies. It receives every TCP segment from mfsmaster that may
-     * contain a deletion command, and nearly every reply to one. The commands for which clients wait bypass the queue,
-     * unless a segment mixes commands of different types. This method is thread-safe.
-     *
-     * @param lease how long mfsmaster can keep serving after this process has frozen. If this process freezes, the
-     *     kernel keeps queuing commands for at least that time, so that no unrecorded command is sent
-     */
-    public SegmentQueue queueDeletions(Duration lease) throws IOException {
-        String ipv6 = "meta nfproto != ipv4 accept";
-        String otherProtocols = "meta l4proto != tcp accept";
-        List<String> commands = new ArrayList<>(List.of(
-                ipv6,
-                otherProtocols,
-                "tcp sport != " + ports.chunkservers + " accept",
-                "ip saddr != " + virtualIp + " accept"));
-        List<String> replies = new ArrayList<>(List.of(
-                ipv6,
-                otherProtocols,
-                "tcp dport != " + ports.chunkservers + " accept",
-                "ip daddr != " + virtualIp + " accept"));
-        for (int words : USUAL_TCP_HEADER_WORDS.reversed()) {
-            commands.add(payloadLength(words, 0) + " accept");
-            replies.add(payloadLength(words, 0) + " accept");
-            CHUNK_CREATION_COMMANDS.forEach((type, length) -> commands.addAll(exemptions(words, type, length)));
-            OTHER_FREQUENT_COMMANDS.forEach((type, length) -> commands.addAll(exemptions(words, type, length)));
-            for (int offset : DELETION_REPLY_OFFSETS) {
-                replies.add("tcp doff " + words + " @th," + (words * Integer.BYTES + offset) * Byte.SIZE + ",32 "
-                        + DELETION_REPLY + " goto deletions_queue");
-            }
-        }
-        commands.add("goto deletions_queue");
-        return SegmentQueue.open(
-                tableName(),
-                "deletions",
-                // The output chain runs after mfsha's other chains, so that only commands which they let pass are
-                // recorded. The input chain runs before them, so that a reply is seen even if a switchover blocks it.
-                List.of(
-                        new SegmentQueue.Chain("deletion_commands", "output priority 2", commands),
-                        new SegmentQueue.Chain("deletion_replies", "input priority -2", replies)),
-                SegmentQueue.ALL_BYTES,
-                lease);
     }
 
     private String tableName() {
@@ -443,21 +370,6 @@ public final class Firewall implements AutoCloseable {
 
     private String allPorts() {
         return "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
-    }
-
-    /**
-     * Returns the nftables rules that let a TCP segment bypass the queue if it consists only of MooseFS messages of the
-     * given type and length.
-     */
-    private static List<String> exemptions(int headerWords, int type, int length) {
-        List<String> rules = new ArrayList<>();
-        String types = "";
-        for (int count = 1; count <= MAX_COMMANDS_PER_SEGMENT; count++) {
-            int offset = headerWords * Integer.BYTES + (count - 1) * length;
-            types += " @th," + offset * Byte.SIZE + ",32 " + type;
-            rules.add(payloadLength(headerWords, count * length) + types + " accept");
-        }
-        return rules;
     }
 
     /** Returns an expression that matches segments with these lengths. With IP options, the payload is shorter. */

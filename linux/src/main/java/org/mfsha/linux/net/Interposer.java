@@ -10,11 +10,15 @@ import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.NativeFunction;
 import org.mfsha.linux.SynchronousLibrary;
 
@@ -33,6 +37,9 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
     private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_1";
 
+    private static final int MAX_EVENTS = 256;
+    private static final int EVENT_FIELDS = 4;
+
     private static final NativeFunction SIZE = SynchronousLibrary.bind("control_size", LONG);
     private static final NativeFunction OPEN =
             SynchronousLibrary.bind("control_open", INT, POINTER, POINTER, POINTER, INT, INT, INT);
@@ -44,6 +51,10 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction UNLOCK = SynchronousLibrary.bind("control_unlock", INT, POINTER, LONG, LONG);
     private static final NativeFunction SUBSCRIBE =
             SynchronousLibrary.bind("control_subscribe", INT, POINTER, LONG, INT, INT, INT, INT, POINTER);
+    private static final NativeFunction RELEASE_DELETIONS =
+            SynchronousLibrary.bind("control_release_deletions", INT, POINTER, LONG);
+    private static final NativeFunction EVENT_SOURCE = SynchronousLibrary.bind("control_event_source", INT, POINTER);
+    private static final NativeFunction RECEIVE = SynchronousLibrary.bind("control_receive", INT, POINTER, POINTER);
     private static final NativeFunction CLOSE = SynchronousLibrary.bind("control_close", INT, POINTER);
 
     private final Arena arena = Arena.ofAuto();
@@ -54,6 +65,9 @@ public final class Interposer implements ReplyControl, AutoCloseable {
 
     /** A {@code struct observation}. */
     private final MemorySegment observation = arena.allocate(LONG, 4);
+
+    /** An array of {@code struct event}. */
+    private final MemorySegment events = arena.allocate(LONG, (long) MAX_EVENTS * EVENT_FIELDS);
 
     private final Optional<Path> socket;
     private volatile Optional<String> problem;
@@ -179,15 +193,35 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         return new Observation(values[0], heldSince, values[2], values[3]);
     }
 
+    /**
+     * Waits for the next events, and returns them in their order. The list is empty on timeout. If the events are not
+     * read, deletions eventually block the other commands to their chunkservers.
+     */
+    public List<InterposerEvent> receive(Duration timeout) throws IOException {
+        // A concurrent close can only make this wait for the wrong descriptor. Like poll, it just sleeps for -1.
+        FileDescriptor.owning(callIfOpen(EVENT_SOURCE, link) - 1).awaitReadable(timeout);
+        synchronized (this) {
+            long count = isOpen ? RECEIVE.call(link, events) : 0;
+            long[] fields = events.asSlice(0, count * EVENT_FIELDS * Long.BYTES).toArray(LONG);
+            return IntStream.iterate(0, at -> at < fields.length, at -> at + EVENT_FIELDS)
+                    .mapToObj(at -> InterposerEvent.of(fields[at], fields[at + 1], fields[at + 2], fields[at + 3]))
+                    .flatMap(Optional::stream)
+                    .toList();
+        }
+    }
+
+    /** Lets the deferred deletions up to a serial number be sent, within 10 ms and while the lease lasts. */
+    public void releaseDeletions(long serial) {
+        callIfOpen(RELEASE_DELETIONS, link, serial);
+    }
+
     private synchronized long[] read(NativeFunction function, MemorySegment result) {
         callIfOpen(function, link, result);
         return result.toArray(LONG);
     }
 
-    private synchronized void callIfOpen(NativeFunction function, Object... arguments) {
-        if (isOpen) {
-            function.callUnchecked(arguments);
-        }
+    private synchronized long callIfOpen(NativeFunction function, Object... arguments) {
+        return isOpen ? function.callUnchecked(arguments) : 0;
     }
 
     /** Ends the lease for ever, and releases the shared memory. Does no disk I/O, and may leave the socket's file. */

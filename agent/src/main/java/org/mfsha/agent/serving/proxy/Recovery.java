@@ -36,6 +36,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
@@ -51,7 +52,8 @@ import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Manages the recovery of a newly promoted mfsmaster: proxies its clients, monitors chunk registration, verifies
- * the deletions of the previous leader, and then enables chunk replication.
+ * the deletions of the previous leader, and then enables chunk replication. It also has the deletions of this mfsmaster
+ * recorded, for the next recovery.
  *
  * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
  * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
@@ -114,6 +116,7 @@ public final class Recovery implements AutoCloseable {
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
     private final DeletionRecord deletions;
+    private final Interposer interposer;
     private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -124,7 +127,13 @@ public final class Recovery implements AutoCloseable {
     private volatile boolean appendsPreserved;
     private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
-    private Recovery(VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, Config config) {
+    private Recovery(
+            VirtualIp virtualIp,
+            Predecessor predecessor,
+            DeletionRecord deletions,
+            Interposer interposer,
+            Config config) {
+        this.interposer = interposer;
         this.virtualIp = virtualIp;
         this.deletions = deletions;
         this.formerChunkservers = predecessor.chunkservers().size();
@@ -183,8 +192,12 @@ public final class Recovery implements AutoCloseable {
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(
-            VirtualIp virtualIp, Predecessor predecessor, DeletionRecord deletions, Config config) {
-        return new Recovery(virtualIp, predecessor, deletions, config);
+            VirtualIp virtualIp,
+            Predecessor predecessor,
+            DeletionRecord deletions,
+            Interposer interposer,
+            Config config) {
+        return new Recovery(virtualIp, predecessor, deletions, interposer, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -282,6 +295,8 @@ public final class Recovery implements AutoCloseable {
         var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
         running = Optional.of(new Running(now, monitor, verifier, unverified, loop, move, thread));
         thread.start();
+        Workers.startOptional(
+                "deferred-messages", Workers.Priority.INHERITED, new DeferralLoop(interposer, deletions, closed)::run);
         Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
         Workers.startVirtual(
                 "unverified-chunks",
@@ -543,6 +558,7 @@ public final class Recovery implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
+        deletions.stopServing();
         running.ifPresentOrElse(Recovery::stop, this::releasePorts);
     }
 

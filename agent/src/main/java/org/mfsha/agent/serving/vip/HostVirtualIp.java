@@ -309,11 +309,6 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public SegmentQueue queueDeletions(Duration lease) throws IOException {
-        return firewall.queueDeletions(lease);
-    }
-
-    @Override
     public void releaseClientPorts() throws IOException {
         proxy.release();
     }

@@ -135,12 +135,6 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Starts to hold the data that chunkservers send to mfsmaster. The caller must close the queue. */
     SegmentQueue queueChunkserverSegments() throws IOException;
 
-    /**
-     * Creates a kernel queue that intercepts mfsmaster's commands to delete chunk copies, and the replies to them. The
-     * caller must close the queue. See {@link Firewall#queueDeletions}.
-     */
-    SegmentQueue queueDeletions(Duration lease) throws IOException;
-
     /** Ends the reservation of {@link #openProxy}. */
     void releaseClientPorts() throws IOException;
 

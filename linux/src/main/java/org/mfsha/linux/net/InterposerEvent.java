@@ -1,0 +1,28 @@
+package org.mfsha.linux.net;
+
+import java.util.Optional;
+
+/**
+ * A report of the {@link Interposer} about a connection between mfsmaster and a chunkserver. The connection is
+ * identified by the chunkserver's end: 32 bits of IPv4 address, and then 16 bits of port.
+ */
+public sealed interface InterposerEvent {
+    /**
+     * mfsmaster has commanded the deletion of a chunk copy. The command waits for {@link Interposer#releaseDeletions}.
+     *
+     * @param serial numbers the deletions of one mfsmaster consecutively, from 1
+     */
+    record DeletionDeferred(long connection, long chunk, long serial) implements InterposerEvent {}
+
+    /** A chunkserver has reported that it no longer has a copy. This report may be lost. */
+    record DeletionFinished(long connection, long chunk) implements InterposerEvent {}
+
+    /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
+    static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
+        return switch ((int) kind) {
+            case 1 -> Optional.of(new DeletionDeferred(connection, value, serial));
+            case 2 -> Optional.of(new DeletionFinished(connection, value));
+            default -> Optional.empty();
+        };
+    }
+}

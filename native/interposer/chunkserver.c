@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Defers mfsmaster's commands to delete chunk copies until the agent has recorded them, and reports their results.
+ * A deferred message is taken out of mfsmaster's output, so that the commands for which clients wait can pass it.
+ *
+ * The layouts of all messages are those of MFSCommunication.h, 3.0.117 to 4.59.2.
+ */
+#include "interposer.h"
+
+#define MATOCS_DELETE 120 /* chunk:64 version:32 */
+#define CSTOMA_DELETE 121 /* chunk:64 status:8 */
+#define DELETION_RESULT_BYTES 17
+
+/* After any other status, such as a timeout, an earlier command for the same copy may still be running. */
+#define STATUS_OK 0
+#define STATUS_NO_CHUNK 13
+
+/* The first byte of a chunk ID only selects an erasure-coded part. */
+#define CHUNK_OFFSET (HEADER_BYTES + 1)
+#define CHUNK_BYTES 7
+
+/* The offset of the original's ID in the commands that duplicate a chunk. */
+#define ORIGINAL_OFFSET (CHUNK_OFFSET + 12)
+
+/* The number of deletions that have been reported to the agent. */
+static int64_t deletion_count;
+
+static bool is_deletion(const struct iovec *part) {
+    return message_type(part) == MATOCS_DELETE && part->iov_len == DELETION_BYTES;
+}
+
+static bool has_chunk_at(const struct iovec *part, size_t offset, const struct deletion *deletion) {
+    return part->iov_len >= offset + CHUNK_BYTES
+        && memcmp((const uint8_t *) part->iov_base + offset, deletion->message + CHUNK_OFFSET, CHUNK_BYTES) == 0;
+}
+
+/* Returns whether a message may be sent as it is. It must not overtake a deferred deletion of the same chunk. */
+bool chunkserver_may_send(const struct connection *connection, const struct iovec *part) {
+    const struct chunkserver *server = &connection->chunkserver;
+    for (int i = 0; i < server->deletion_count; i++) {
+        if (has_chunk_at(part, CHUNK_OFFSET, &server->deletions[i])
+            || has_chunk_at(part, ORIGINAL_OFFSET, &server->deletions[i])) {
+            return false;
+        }
+    }
+    return !is_deletion(part);
+}
+
+/* Tries to defer a message that may not be sent. If that fails, the connection must wait for the agent. */
+bool chunkserver_defer(struct connection *connection, const struct iovec *part) {
+    struct chunkserver *server = &connection->chunkserver;
+    if (!is_deletion(part) || server->deletion_count == MAX_DELETIONS) {
+        return false;
+    }
+    int64_t chunk = (int64_t) decode((const uint8_t *) part->iov_base + HEADER_BYTES, 8);
+    if (!agent_report((struct event) {DELETION_DEFERRED, connection->peer, chunk, deletion_count + 1})) {
+        return false;
+    }
+    struct deletion *deletion = &server->deletions[server->deletion_count++];
+    deletion->serial = ++deletion_count;
+    memcpy(deletion->message, part->iov_base, DELETION_BYTES);
+    return true;
+}
+
+bool chunkserver_has_deferred(const struct connection *connection) {
+    return connection->role == CHUNKSERVER && connection->chunkserver.deletion_count > 0;
+}
+
+/* Moves the next deferred message that the agent has released into a buffer. Returns its length; 0 if there is none. */
+size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]) {
+    struct chunkserver *server = &connection->chunkserver;
+    if (server->deletion_count == 0 || server->deletions[0].serial > LOAD(control->recorded_deletions)) {
+        return 0;
+    }
+    memcpy(buffer, server->deletions[0].message, DELETION_BYTES);
+    server->deletion_count--;
+    memmove(server->deletions, server->deletions + 1, (size_t) server->deletion_count * sizeof *server->deletions);
+    return DELETION_BYTES;
+}
+
+/* If the report is lost, the agent keeps the deletion for some minutes longer, which is harmless. */
+static void report_result(const struct connection *connection, const uint8_t message[DELETION_RESULT_BYTES]) {
+    uint8_t result = message[DELETION_RESULT_BYTES - 1];
+    if (result == STATUS_OK || result == STATUS_NO_CHUNK) {
+        int64_t chunk = (int64_t) decode(message + HEADER_BYTES, 8);
+        agent_report((struct event) {DELETION_FINISHED, connection->peer, chunk, 0});
+    }
+}
+
+/* Follows the messages in the bytes that mfsmaster has read from a chunkserver, which is not trusted. */
+void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length) {
+    struct chunkserver *server = &connection->chunkserver;
+    for (const uint8_t *end = bytes + length; bytes < end;) {
+        if (server->skipped > 0) {
+            size_t step = server->skipped < (size_t) (end - bytes) ? server->skipped : (size_t) (end - bytes);
+            server->skipped -= step;
+            bytes += step;
+            continue;
+        }
+        server->input[server->input_length++] = *bytes++;
+        if (server->input_length == HEADER_BYTES) {
+            size_t payload = decode(server->input + 4, 4);
+            if (decode(server->input, 4) != CSTOMA_DELETE || HEADER_BYTES + payload != DELETION_RESULT_BYTES) {
+                server->skipped = payload;
+                server->input_length = 0;
+            }
+        } else if (server->input_length == DELETION_RESULT_BYTES) {
+            report_result(connection, server->input);
+            server->input_length = 0;
+        }
+    }
+}
