@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Defers mfsmaster's commands to delete chunk copies until the agent has recorded them, and reports their results.
- * A deferred message is taken out of mfsmaster's output, so that the commands for which clients wait can pass it.
+ * Defers two kinds of messages to a chunkserver. They are taken out of mfsmaster's output, so that the commands for
+ * which clients wait can pass them.
+ *
+ * - A command to delete a chunk copy waits until the agent has recorded it. Its result is reported too.
+ * - While the agent paces the registration, the reply to a list of chunks waits for the next turn. The chunkserver
+ *   sends its next list only after that reply (masterconn.c, masterconn_master_ack).
  *
  * The layouts of all messages are those of MFSCommunication.h, 3.0.117 to 4.59.2.
  */
@@ -22,11 +26,18 @@
 /* The offset of the original's ID in the commands that duplicate a chunk. */
 #define ORIGINAL_OFFSET (CHUNK_OFFSET + 12)
 
+/* MATOCS_MASTER_ACK has this form only as the reply to a list of chunks. */
+static const uint8_t LIST_REPLY[] = {0, 0, 0, 104, 0, 0, 0, 1, STATUS_OK};
+
 /* The number of deletions that have been reported to the agent. */
 static int64_t deletion_count;
 
 static bool is_deletion(const struct iovec *part) {
     return message_type(part) == MATOCS_DELETE && part->iov_len == DELETION_BYTES;
+}
+
+static bool is_list_reply(const struct iovec *part) {
+    return part->iov_len == sizeof LIST_REPLY && memcmp(part->iov_base, LIST_REPLY, sizeof LIST_REPLY) == 0;
 }
 
 static bool has_chunk_at(const struct iovec *part, size_t offset, const struct deletion *deletion) {
@@ -35,8 +46,12 @@ static bool has_chunk_at(const struct iovec *part, size_t offset, const struct d
 }
 
 /* Returns whether a message may be sent as it is. It must not overtake a deferred deletion of the same chunk. */
-bool chunkserver_may_send(const struct connection *connection, const struct iovec *part) {
+bool chunkserver_may_send(const struct connection *connection, const struct iovec *part, int64_t now) {
     const struct chunkserver *server = &connection->chunkserver;
+    if (is_list_reply(part)) {
+        int64_t turn_end = LOAD(control->turn_end);
+        return turn_end == 0 || now < turn_end || server->stopped_turn != 0;
+    }
     for (int i = 0; i < server->deletion_count; i++) {
         if (has_chunk_at(part, CHUNK_OFFSET, &server->deletions[i])
             || has_chunk_at(part, ORIGINAL_OFFSET, &server->deletions[i])) {
@@ -46,9 +61,21 @@ bool chunkserver_may_send(const struct connection *connection, const struct iove
     return !is_deletion(part);
 }
 
+static bool defer_list_reply(struct connection *connection) {
+    int64_t turn_end = LOAD(control->turn_end);
+    if (turn_end == 0 || !agent_report((struct event) {REGISTRATION_STOPPED, connection->peer, turn_end, 0})) {
+        return false;
+    }
+    connection->chunkserver.stopped_turn = turn_end;
+    return true;
+}
+
 /* Tries to defer a message that may not be sent. If that fails, the connection must wait for the agent. */
 bool chunkserver_defer(struct connection *connection, const struct iovec *part) {
     struct chunkserver *server = &connection->chunkserver;
+    if (is_list_reply(part)) {
+        return defer_list_reply(connection);
+    }
     if (!is_deletion(part) || server->deletion_count == MAX_DELETIONS) {
         return false;
     }
@@ -63,12 +90,18 @@ bool chunkserver_defer(struct connection *connection, const struct iovec *part) 
 }
 
 bool chunkserver_has_deferred(const struct connection *connection) {
-    return connection->role == CHUNKSERVER && connection->chunkserver.deletion_count > 0;
+    const struct chunkserver *server = &connection->chunkserver;
+    return connection->role == CHUNKSERVER && (server->deletion_count > 0 || server->stopped_turn != 0);
 }
 
 /* Moves the next deferred message that the agent has released into a buffer. Returns its length; 0 if there is none. */
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]) {
     struct chunkserver *server = &connection->chunkserver;
+    if (server->stopped_turn != 0 && server->stopped_turn != LOAD(control->turn_end)) {
+        server->stopped_turn = 0;
+        memcpy(buffer, LIST_REPLY, sizeof LIST_REPLY);
+        return sizeof LIST_REPLY;
+    }
     if (server->deletion_count == 0 || server->deletions[0].serial > LOAD(control->recorded_deletions)) {
         return 0;
     }

@@ -177,7 +177,7 @@ static int send_commands(struct connection *connection, const struct iovec *part
     int done = 0;
     while (done < count) {
         int passing = connection->in_message ? 1 : 0;
-        while (done + passing < count && chunkserver_may_send(connection, &parts[done + passing])) {
+        while (done + passing < count && chunkserver_may_send(connection, &parts[done + passing], now)) {
             passing++;
         }
         if (passing > 0) {

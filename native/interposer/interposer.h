@@ -68,6 +68,7 @@ struct deletion {
 
 /* Used by chunkserver.c. */
 struct chunkserver {
+    int64_t stopped_turn; /* the turn_end at which the reply to a list of chunks was deferred, or 0 */
     int deletion_count;
     int input_length;
     size_t skipped; /* the bytes of the current input message that remain to be skipped */
@@ -139,7 +140,7 @@ bool connection_can_resume(const struct connection *connection, const struct cle
 void connection_send_own(struct connection *connection, const struct clearance *clearance);
 
 /* chunkserver.c */
-bool chunkserver_may_send(const struct connection *connection, const struct iovec *part);
+bool chunkserver_may_send(const struct connection *connection, const struct iovec *part, int64_t now);
 bool chunkserver_defer(struct connection *connection, const struct iovec *part);
 bool chunkserver_has_deferred(const struct connection *connection);
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);

@@ -37,6 +37,12 @@ struct control {
 
     int64_t recorded_deletions; /* the deferred deletions up to this serial number may be sent */
 
+    /*
+     * From this time on, the replies to the chunkservers' lists of chunks are deferred until the value changes. 0 means
+     * that none is deferred.
+     */
+    int64_t turn_end;
+
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
     int64_t chunkserver_port; /* connections to any port but these two are those of clients */
@@ -57,6 +63,7 @@ struct status {
 /*
  * A message from the agent. The first one carries the descriptors of the two pages, and its content is ignored. Each
  * further one carries a UDP socket on which a standby's acknowledgements arrive, and replaces the standby's last one.
+ * A message without a descriptor only wakes mfsmaster.
  */
 struct subscription {
     int64_t standby; /* from 0 to MAX_STANDBYS - 1 */
@@ -65,7 +72,7 @@ struct subscription {
 };
 
 /* InterposerEvent.java describes the events. */
-enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2 };
+enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2, REGISTRATION_STOPPED = 3 };
 
 /* A message from the interposer consists of 1 to MAX_EVENTS of these. */
 struct event {

@@ -182,6 +182,13 @@ int control_release_deletions(struct link *link, int64_t serial) {
     return 0;
 }
 
+int control_start_turn(struct link *link, int64_t end) {
+    STORE(link->control->turn_end, end);
+    /* If this fails, mfsmaster has been woken already, or notices the change within 10 ms. */
+    send(link->channel, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return 0;
+}
+
 /* Returns the descriptor that becomes readable with the next events, plus 1; 0 if no events can arrive. */
 int control_event_source(const struct link *link) {
     return link->channel + 1;

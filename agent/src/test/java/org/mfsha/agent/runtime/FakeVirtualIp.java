@@ -13,7 +13,6 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -144,11 +143,6 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public void revealClientCloses() {}
-
-    @Override
-    public SegmentQueue queueChunkserverSegments() throws IOException {
-        throw new IOException("no packet queues");
-    }
 
     @Override
     public TransparentProxy openProxy() throws IOException {

@@ -22,14 +22,9 @@ class PacingLabTest extends TwoMountsTests {
     }
 
     @Test
-    void pacesForABusyClientUnlessItIsMooseFs3AndLeavesNoRule() throws Exception {
+    void pacesForABusyClientUnlessItIsMooseFs3() throws Exception {
         assertThat(switchOverAndObservePacing())
                 .isEqualTo(MooseFs.selected().version().major() > 3);
-        String successor = cluster.otherCandidate(leader);
-        Await.until(
-                "the removal of the queue",
-                Cluster.TIMEOUT,
-                () -> !cluster.on(successor, "nft", "list", "ruleset").output().contains("jump pacing_queue"));
     }
 
     @Test

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.OptionalInt;
@@ -12,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Manages the nftables rules that drop or delay packets of the MooseFS ports at the virtual IPs. The rules are in a
+ * Manages the nftables rules that drop or refuse packets of the MooseFS ports at the virtual IPs. The rules are in a
  * dedicated table that is named after the first virtual IP, because a host may serve several file systems. A mount on
  * this host is treated like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires
  * CAP_NET_ADMIN. Not thread-safe.
@@ -49,12 +48,6 @@ public final class Firewall implements AutoCloseable {
     /** The time after which {@link Rule#BLOCK_INCOMING} expires. */
     public static final Duration BLOCK_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The length of an IP header without options. mfsmaster sets none. */
-    private static final int IP_HEADER_BYTES = 20;
-
-    /** The length of the TCP header of a data segment in 32-bit words, without and with timestamps (RFC 7323). */
-    private static final List<Integer> USUAL_TCP_HEADER_WORDS = List.of(5, 8);
-
     /** Longer than a takeover, and than the 10 s after which a peer closes a silent connection itself. */
     private static final Duration ORPHAN_TIMEOUT = Duration.ofSeconds(60);
 
@@ -62,7 +55,6 @@ public final class Firewall implements AutoCloseable {
             "add table inet mfsha-probe\nadd chain inet mfsha-probe incoming { type filter hook input priority 0; }\n";
 
     private static final String FAMILY = "inet ";
-    private static final String QUEUE_CHAIN = "probe_queue";
 
     /** The virtual IP, or the set of all virtual IPs, as an nft expression. */
     private final String virtualIp;
@@ -116,19 +108,6 @@ public final class Firewall implements AutoCloseable {
     /** Fails if the kernel does not support rules that reset a connection. */
     public static void checkReject() throws IOException {
         Nft.check(PROBE_CHAIN + "add rule inet mfsha-probe incoming tcp dport 1 reject with tcp reset\n");
-    }
-
-    /** Fails if the kernel does not support packet queues. Briefly creates a table that no packet passes. */
-    public static void checkQueue() throws IOException {
-        try (PacketQueue queue = PacketQueue.inspecting(SegmentQueue.HEAD_BYTES)) {
-            String table = "mfsha-probe-" + queue.number(); // Unique while the queue is open.
-            Nft.apply("add table " + FAMILY + table + "\nadd chain " + FAMILY + table + " " + QUEUE_CHAIN + "\n");
-            try {
-                Nft.queue(table, QUEUE_CHAIN, queue.number(), false);
-            } finally {
-                Nft.apply(deleteTableScript(FAMILY + table));
-            }
-        }
     }
 
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
@@ -192,19 +171,6 @@ public final class Firewall implements AutoCloseable {
         return peers.stream()
                 .map(peer -> peer.getAddress().getHostAddress() + " . " + peer.getPort())
                 .collect(Collectors.joining(", "));
-    }
-
-    /**
-     * Diverts the data that chunkservers send to mfsmaster into a new queue. Unlike the other methods, this is
-     * thread-safe.
-     */
-    public SegmentQueue queueChunkserverSegments() throws IOException {
-        List<String> rules = new ArrayList<>();
-        rules.add("ip daddr != " + virtualIp + " accept");
-        USUAL_TCP_HEADER_WORDS.forEach(words -> rules.add(payloadLength(words, 0) + " accept"));
-        rules.add("meta nfproto ipv4 tcp dport " + ports.chunkservers + " jump pacing_queue");
-        var chain = new SegmentQueue.Chain("pacing", "input priority -1", rules);
-        return SegmentQueue.open(tableName(), "pacing", List.of(chain), SegmentQueue.HEAD_BYTES, Duration.ZERO);
     }
 
     private String tableName() {
@@ -370,12 +336,6 @@ public final class Firewall implements AutoCloseable {
 
     private String allPorts() {
         return "{ " + ports.metaloggers + ", " + ports.chunkservers + ", " + ports.clients + " }";
-    }
-
-    /** Returns an expression that matches segments with these lengths. With IP options, the payload is shorter. */
-    private static String payloadLength(int headerWords, int payloadBytes) {
-        return "ip length " + (IP_HEADER_BYTES + headerWords * Integer.BYTES + payloadBytes) + " tcp doff "
-                + headerWords;
     }
 
     private void appendDropRule(StringBuilder text, String flags) {

@@ -53,6 +53,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_subscribe", INT, POINTER, LONG, INT, INT, INT, INT, POINTER);
     private static final NativeFunction RELEASE_DELETIONS =
             SynchronousLibrary.bind("control_release_deletions", INT, POINTER, LONG);
+    private static final NativeFunction START_TURN = SynchronousLibrary.bind("control_start_turn", INT, POINTER, LONG);
     private static final NativeFunction EVENT_SOURCE = SynchronousLibrary.bind("control_event_source", INT, POINTER);
     private static final NativeFunction RECEIVE = SynchronousLibrary.bind("control_receive", INT, POINTER, POINTER);
     private static final NativeFunction CLOSE = SynchronousLibrary.bind("control_close", INT, POINTER);
@@ -213,6 +214,16 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** Lets the deferred deletions up to a serial number be sent, within 10 ms and while the lease lasts. */
     public void releaseDeletions(long serial) {
         callIfOpen(RELEASE_DELETIONS, link, serial);
+    }
+
+    /**
+     * Lets the chunkservers continue to register their chunks. Each of them stops again at its first list of chunks
+     * that mfsmaster answers after the end of the turn.
+     *
+     * @param endNanos must differ from the previous value; 0 lets the registration run at full speed
+     */
+    public void startRegistrationTurn(long endNanos) {
+        callIfOpen(START_TURN, link, endNanos);
     }
 
     private synchronized long[] read(NativeFunction function, MemorySegment result) {

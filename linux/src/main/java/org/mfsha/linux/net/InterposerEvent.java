@@ -17,11 +17,19 @@ public sealed interface InterposerEvent {
     /** A chunkserver has reported that it no longer has a copy. This report may be lost. */
     record DeletionFinished(long connection, long chunk) implements InterposerEvent {}
 
+    /**
+     * The reply to a chunkserver's list of chunks waits for the next {@link Interposer#startRegistrationTurn}.
+     *
+     * @param turnEnd identifies the turn after which the reply was deferred; a later turn may have released it already
+     */
+    record RegistrationStopped(long connection, long turnEnd) implements InterposerEvent {}
+
     /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
     static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
         return switch ((int) kind) {
             case 1 -> Optional.of(new DeletionDeferred(connection, value, serial));
             case 2 -> Optional.of(new DeletionFinished(connection, value));
+            case 3 -> Optional.of(new RegistrationStopped(connection, value));
             default -> Optional.empty();
         };
     }

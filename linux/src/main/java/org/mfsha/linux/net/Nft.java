@@ -2,7 +2,6 @@ package org.mfsha.linux.net;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,11 +19,6 @@ final class Nft {
     private static final short NFTA_CHAIN_TABLE = 1;
     private static final short NFTA_CHAIN_NAME = 3;
     private static final byte NFPROTO_INET = 1;
-
-    private static final short NFT_MSG_NEWRULE = 10 << 8 | 6;
-    private static final short BATCH_BEGIN = 16;
-    private static final short BATCH_END = 17;
-    private static final short APPEND_ACK = 0xc05;
 
     private Nft() {}
 
@@ -71,63 +65,6 @@ final class Nft {
                 case Errno.ENOENT -> false;
                 default -> throw LinuxException.of("nf_tables", errno);
             };
-        }
-    }
-
-    /**
-     * Appends a rule that sends packets to a queue. Uses
-     * netlink instead of the nft program, because some kernels lack the nftables queue expression (CONFIG_NFT_QUEUE)
-     * and only have the iptables NFQUEUE target.
-     *
-     * @param table a table of family {@code inet}
-     * @param chain a chain in that table
-     * @param bypass whether packets pass, instead of being dropped, while no process is bound to the queue
-     */
-    static void queue(String table, String chain, int queue, boolean bypass) throws IOException {
-        byte flags = (byte) (bypass ? 1 : 0);
-        // linux/netfilter/nf_tables.h, NFTA_QUEUE_NUM, _TOTAL and _FLAGS
-        int errno = addRule(
-                table,
-                chain,
-                "queue",
-                Netlink.attribute(1, new byte[] {(byte) (queue >> Byte.SIZE), (byte) queue}),
-                Netlink.attribute(2, new byte[] {0, 1}),
-                Netlink.attribute(3, new byte[] {0, flags}));
-        if (errno == Errno.ENOENT) {
-            // NFTA_TARGET_NAME, _REV and _INFO. The info is a struct xt_NFQ_info_v3 (xt_NFQUEUE.h) in host byte order.
-            ByteBuffer info = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
-            info.putShort((short) queue).putShort((short) 1).putShort(flags);
-            errno = addRule(
-                    table,
-                    chain,
-                    "target",
-                    Netlink.attribute(1, "NFQUEUE"),
-                    Netlink.attribute(2, Netlink.bigEndian(3)),
-                    Netlink.attribute(3, info.array()));
-        }
-        if (errno != 0) {
-            throw LinuxException.of("could not add a packet queue rule (requires nft_queue or xt_NFQUEUE)", errno);
-        }
-    }
-
-    /** Returns the errno(3) value; 0 on success. */
-    private static int addRule(String table, String chain, String expression, byte[]... data) throws IOException {
-        byte[] rule = Netlink.message(
-                NFT_MSG_NEWRULE,
-                APPEND_ACK,
-                Netlink.netfilterHeader(NFPROTO_INET, 0),
-                Netlink.attribute(1, table), // NFTA_RULE_TABLE, _CHAIN and _EXPRESSIONS
-                Netlink.attribute(2, chain),
-                Netlink.attribute(
-                        4, Netlink.attribute(1, Netlink.attribute(1, expression), Netlink.attribute(2, data))));
-        byte[] begin = Netlink.message(BATCH_BEGIN, Netlink.REQUEST, Netlink.netfilterHeader(0, 10));
-        byte[] end = Netlink.message(BATCH_END, Netlink.REQUEST, Netlink.netfilterHeader(0, 10));
-        ByteBuffer batch = ByteBuffer.allocate(begin.length + rule.length + end.length)
-                .put(begin)
-                .put(rule)
-                .put(end);
-        try (Netlink kernel = Netlink.open(Netlink.NETFILTER)) {
-            return Netlink.errno(kernel.query(batch));
         }
     }
 

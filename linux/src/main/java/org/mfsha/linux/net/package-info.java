@@ -2,7 +2,7 @@
  * Networking primitives for managing the virtual IP. {@link org.mfsha.linux.net.ArpSocket} announces the address and
  * detects other owners. {@link org.mfsha.linux.net.TcpConnections} lists the connections to it.
  * {@link org.mfsha.linux.net.TcpTickle} makes a peer notice immediately that its connection is gone.
- * {@link org.mfsha.linux.net.Firewall} temporarily drops or delays packets. All classes operate in the network
+ * {@link org.mfsha.linux.net.Firewall} temporarily drops packets. All classes operate in the network
  * namespace of the calling thread.
  *
  * <p>The package also contains the data path of synchronous replication. On a standby,

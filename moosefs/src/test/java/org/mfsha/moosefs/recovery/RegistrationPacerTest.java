@@ -2,7 +2,6 @@ package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,21 +17,29 @@ import org.mfsha.moosefs.wire.MooseVersion;
 /** Tests {@link RegistrationPacer} on virtual time, alone and with a model of mfsmaster's loop. */
 final class RegistrationPacerTest {
     private static final long MILLISECOND = 1_000_000;
-    private static final int PACKET_BYTES = 12_009;
 
-    /** Sequence numbers wrap around within the first packet. */
-    private final int start = Math.subtractExact(Integer.MAX_VALUE, 100);
+    /** The chunkservers whose replies are held, and those that may send their next packet. */
+    private final List<Integer> stopped = new ArrayList<>();
 
     private final List<Integer> released = new ArrayList<>();
+    private long turnEnd;
     private long now = Long.MAX_VALUE - 10 * MILLISECOND;
-    private final RegistrationPacer pacer = new RegistrationPacer(released::add, now);
+    private final RegistrationPacer pacer = new RegistrationPacer(this::startTurn, now);
 
-    private static ByteBuffer message(int type, int payloadBytes, int firstByte) {
-        return ByteBuffer.allocate(9).putInt(0, type).putInt(4, payloadBytes).put(8, (byte) firstByte);
+    private void startTurn(long end) {
+        turnEnd = end;
+        released.addAll(stopped);
+        stopped.clear();
     }
 
-    private void sendsChunks(int id, long connection) {
-        pacer.offer(id, connection, start, PACKET_BYTES, message(100, PACKET_BYTES - 8, 61), now);
+    /** Does what the interposer does when mfsmaster replies to a chunkserver's packet. */
+    private void replyTo(int server) {
+        if (now - turnEnd < 0) {
+            released.add(server);
+        } else {
+            stopped.add(server);
+            pacer.onStopped(server, turnEnd, now);
+        }
     }
 
     private Demand busy() {
@@ -41,20 +48,20 @@ final class RegistrationPacerTest {
 
     private void holdFirstPacket() {
         now += RegistrationPacer.MIN_TURN;
-        sendsChunks(1, 1);
+        replyTo(1);
         assertThat(pacer.advance(busy(), now)).isPresent();
         assertThat(released).isEmpty();
     }
 
     /** Returns the share of ten seconds in which a master that needs 0.7 ms for a packet registers chunks. */
     private double registrationShare(int chunkservers, Supplier<Demand> demand) {
-        IntStream.range(0, chunkservers).forEach(server -> sendsChunks(server, server));
+        IntStream.range(0, chunkservers).forEach(this::replyTo);
         List<Integer> iteration = List.of();
         int remaining = 0;
         int busy = 0;
         for (int step = 0; step < 100_000; step++, now += MILLISECOND / 10) {
             if (remaining == 0) {
-                iteration.forEach(server -> sendsChunks(server, server));
+                iteration.forEach(this::replyTo);
             }
             var _ = pacer.advance(demand.get(), now);
             if (remaining == 0) {
@@ -107,33 +114,16 @@ final class RegistrationPacerTest {
     }
 
     @Test
-    void replyToACommandReleasesOnlyItsConnectionAndKeepsTheOrder() {
+    void ignoresALateReportOfAReplyThatTheCurrentTurnHasReleased() {
+        long earlierEnd = turnEnd;
         holdFirstPacket();
-        sendsChunks(2, 2);
-        pacer.offer(3, 1, start + PACKET_BYTES - 425, 425, message(7, 7, 7), now); // A retransmission.
-        pacer.offer(4, 1, start + PACKET_BYTES, 14, message(103, 6, 0), now);
-        assertThat(released).isEmpty();
+        assertThat(pacer.advance(Demand.NONE, now)).isEmpty();
+        now += MILLISECOND;
 
-        pacer.offer(5, 1, start + PACKET_BYTES + 14, 17, message(111, 9, 0), now);
-        assertThat(released).containsExactly(1, 3, 4, 5);
-    }
+        pacer.onStopped(2, earlierEnd, now);
 
-    @Test
-    void holdsNothingButChunkLists() {
-        now += RegistrationPacer.MIN_TURN;
-        pacer.offer(1, 1, start, 9, message(100, 1, 62), now);
-        pacer.offer(2, 2, start, 17, message(111, 9, 61), now);
-        pacer.offer(3, 3, start, 3, ByteBuffer.allocate(3), now);
-        pacer.offer(4, 4, start, PACKET_BYTES + 17, message(100, PACKET_BYTES - 8, 61), now);
-        assertThat(released).containsExactly(1, 2, 3, 4);
-    }
-
-    @Test
-    void floodEndsTheHold() {
-        holdFirstPacket();
-        IntStream.rangeClosed(2, RegistrationPacer.MAX_SEGMENTS).forEach(id -> sendsChunks(id, 1));
         assertThat(pacer.advance(busy(), now)).isEmpty();
-        assertThat(released).hasSize(RegistrationPacer.MAX_SEGMENTS);
+        assertThat(pacer.turn()).isOne();
     }
 
     @Test

@@ -28,8 +28,7 @@ public enum KernelFeature {
     NF_TABLES,
     NFT_REJECT,
     FIREWALL_RULES,
-    TRANSPARENT_PROXY,
-    PACKET_QUEUE;
+    TRANSPARENT_PROXY;
 
     private static final String NO_FIREWALL =
             "without mfsha's firewall rules, clients would get errors after a takeover";
@@ -60,7 +59,7 @@ public enum KernelFeature {
         return switch (this) {
             case NET_ADMIN, NET_RAW, PIDFD, SOCKET_DIAGNOSTICS, NFT_PROGRAM -> List.of();
             case NF_TABLES -> List.of(NET_ADMIN, NFT_PROGRAM);
-            case NFT_REJECT, TRANSPARENT_PROXY, PACKET_QUEUE -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES);
+            case NFT_REJECT, TRANSPARENT_PROXY -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES);
             case FIREWALL_RULES -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES, NFT_REJECT);
         };
     }
@@ -77,7 +76,6 @@ public enum KernelFeature {
             case NFT_REJECT -> Firewall.checkReject();
             case FIREWALL_RULES -> Firewall.checkRules();
             case TRANSPARENT_PROXY -> TransparentProxy.check();
-            case PACKET_QUEUE -> Firewall.checkQueue();
         }
     }
 
@@ -140,13 +138,6 @@ public enum KernelFeature {
                         "after a takeover by this node, clients stall until all chunks are "
                                 + "registered, and concurrent appends can overwrite each other",
                         "run `modprobe nft_ct`, or use a kernel with CONFIG_NFT_CT and CONFIG_IP_MULTIPLE_TABLES");
-            case PACKET_QUEUE ->
-                new Finding(
-                        ProblemId.PACKET_QUEUE_MISSING,
-                        "synchronous replication cannot hold replies" + cause,
-                        "while this node is the leader, a host loss can lose the most recent changes and chunk copies;"
-                                + " with SYNCHRONOUS = strict, clients are blocked",
-                        "run `modprobe -a nfnetlink_queue nft_queue`, or use a kernel with CONFIG_NFT_QUEUE");
         };
     }
 }

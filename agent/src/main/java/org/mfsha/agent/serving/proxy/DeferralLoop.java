@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.DeletionRecord;
@@ -13,17 +14,20 @@ import org.mfsha.linux.net.InterposerEvent;
 import org.mfsha.moosefs.recovery.Deletion;
 
 /**
- * Passes the messages to chunkservers that the interposer has deferred to the component that decides when they are
+ * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are
  * sent. {@link #run} needs a dedicated thread.
  *
  * @param closed released when the node stops serving
  */
-record DeferralLoop(Interposer interposer, DeletionRecord deletions, CountDownLatch closed) {
+record DeferralLoop(Interposer interposer, DeletionRecord deletions, Pacing pacing, CountDownLatch closed) {
     /** Runs until this node stops serving. */
     void run() {
         try {
             while (closed.getCount() > 0) {
-                Duration timeout = deletions.advanceInterval();
+                Optional<Duration> pause = pacing.advance(BootClock.nanos());
+                Duration interval = deletions.advanceInterval();
+                Duration timeout =
+                        pause.filter(left -> left.compareTo(interval) < 0).orElse(interval);
                 if (deletions.isBacklogged()) {
                     boolean _ = closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
                 } else {
@@ -45,6 +49,8 @@ record DeferralLoop(Interposer interposer, DeletionRecord deletions, CountDownLa
                         new Deletion(connection, chunk), () -> interposer.releaseDeletions(serial), BootClock.nanos());
             case InterposerEvent.DeletionFinished(long connection, long chunk) ->
                 deletions.finished(List.of(new Deletion(connection, chunk)));
+            case InterposerEvent.RegistrationStopped(long connection, long turnEnd) ->
+                pacing.onStopped(connection, turnEnd, BootClock.nanos());
         }
     }
 }

@@ -101,7 +101,7 @@ final class ProxyLoop {
     private final AcceptQueue accepted = new AcceptQueue(this::discard);
     private final CountDownLatch finished = new CountDownLatch(1);
     private final RecoveryPolicy policy;
-    private final PacingLoop pacing;
+    private final Pacing pacing;
     private final Supplier<Registration.Progress> registration;
     private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
     private final Set<ProxyConnection> unflushed = new HashSet<>();
@@ -144,7 +144,7 @@ final class ProxyLoop {
             BooleanSupplier prepareMove,
             Supplier<CountDownLatch> movePort,
             RecoveryPolicy policy,
-            PacingLoop pacing,
+            Pacing pacing,
             Supplier<Registration.Progress> registration,
             List<InetAddress> formerClients) {
         this.awaitedClients = new ArrayList<>(formerClients);

@@ -43,7 +43,6 @@ import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.recovery.ResendReport;
 import org.mfsha.moosefs.takeover.ChunkResolution;
 import org.mfsha.moosefs.takeover.InheritedState;
@@ -111,8 +110,7 @@ public final class Recovery implements AutoCloseable {
     private final List<ClientConnection> awaitedChunkservers;
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
-    private final int formerChunkservers;
-    private final PacingLoop pacing = new PacingLoop();
+    private final Pacing pacing;
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
     private final DeletionRecord deletions;
@@ -136,7 +134,8 @@ public final class Recovery implements AutoCloseable {
         this.interposer = interposer;
         this.virtualIp = virtualIp;
         this.deletions = deletions;
-        this.formerChunkservers = predecessor.chunkservers().size();
+        this.pacing = new Pacing(
+                interposer::startRegistrationTurn, predecessor.chunkservers().size());
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
@@ -284,19 +283,15 @@ public final class Recovery implements AutoCloseable {
                 formerClients.stream()
                         .map(former -> former.client().getAddress())
                         .toList()));
-        Thread pacer = Workers.unstarted(
-                "registration-pacer",
-                () -> pacing.run(
-                        virtualIp,
-                        () -> RegistrationPacer.hasLostChunkserver(monitor.progress(), formerChunkservers),
-                        () -> closed.getCount() == 0 || monitor.progress().finished()));
-        Thread polling = Workers.start("registration", () -> monitor.run(pacer));
+        Thread polling = Workers.start("registration", () -> monitor.run(pacing));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
         var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
         running = Optional.of(new Running(now, monitor, verifier, unverified, loop, move, thread));
         thread.start();
         Workers.startOptional(
-                "deferred-messages", Workers.Priority.INHERITED, new DeferralLoop(interposer, deletions, closed)::run);
+                "deferred-messages",
+                Workers.Priority.INHERITED,
+                new DeferralLoop(interposer, deletions, pacing, closed)::run);
         Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
         Workers.startVirtual(
                 "unverified-chunks",

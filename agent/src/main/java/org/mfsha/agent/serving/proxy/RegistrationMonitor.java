@@ -11,7 +11,6 @@ import java.util.function.Supplier;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -89,9 +88,9 @@ final class RegistrationMonitor {
     /**
      * Polls until replication is enabled and has settled, or until the node stops serving.
      *
-     * @param pacing started if the registration should be paced; it must end with the registration
+     * @param pacing is informed of the progress
      */
-    void run(Thread pacing) {
+    void run(Pacing pacing) {
         long startedAt = BootClock.nanos();
         var registration = new Registration(expectation, startedAt);
         try {
@@ -102,11 +101,7 @@ final class RegistrationMonitor {
                 progress = registration.progress(BootClock.nanos());
                 Optional<String> blocked = progress.finished() && !replicating ? blocker.get() : Optional.empty();
                 waitingFor = Optional.of(blocked.orElse(registration.waitingFor(BootClock.nanos())));
-                if (pacing.getState() == Thread.State.NEW
-                        && masterVersion.isPresent()
-                        && RegistrationPacer.isUseful(masterVersion.get(), progress.copiesExpected())) {
-                    pacing.start();
-                }
+                masterVersion.ifPresent(version -> pacing.onProgress(version, progress));
                 if (progress.finished() && duration.isEmpty()) {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }

@@ -26,7 +26,6 @@ import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.Listeners;
-import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.linux.net.TransparentProxy;
@@ -301,11 +300,6 @@ final class HostVirtualIp implements VirtualIp {
     private synchronized void refuseOtherAddresses() throws IOException {
         selection = selection.refusingOtherAddresses();
         firewall.apply(selection.rules());
-    }
-
-    @Override
-    public SegmentQueue queueChunkserverSegments() throws IOException {
-        return firewall.queueChunkserverSegments();
     }
 
     @Override

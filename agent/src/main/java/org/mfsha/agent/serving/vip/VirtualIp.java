@@ -13,7 +13,6 @@ import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.Listeners;
-import org.mfsha.linux.net.SegmentQueue;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -131,9 +130,6 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      * {@link #releaseClientPorts} even if this method fails.
      */
     TransparentProxy openProxy() throws IOException;
-
-    /** Starts to hold the data that chunkservers send to mfsmaster. The caller must close the queue. */
-    SegmentQueue queueChunkserverSegments() throws IOException;
 
     /** Ends the reservation of {@link #openProxy}. */
     void releaseClientPorts() throws IOException;

@@ -71,7 +71,7 @@ final class ProxyLoopTest implements ProxySockets {
                 () -> prepared,
                 () -> moved,
                 new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
-                new PacingLoop(),
+                new Pacing(_ -> {}, 0),
                 () -> registration,
                 List.of());
         running = inBackground(loop::run);
