@@ -49,14 +49,6 @@ public final class NativeSocket implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits until the socket is readable or the timeout expires, and returns whether it is readable. See
-     * {@link FileDescriptor#awaitReadable}.
-     */
-    public boolean awaitReadable(Duration timeout) throws LinuxException {
-        return descriptor.awaitReadable(timeout);
-    }
-
     /** Returns the next datagram; empty if none arrived before the timeout or a signal interrupted the wait. */
     public Optional<byte[]> receive(Duration timeout) throws LinuxException {
         descriptor.awaitReadable(timeout);

@@ -13,8 +13,8 @@ import org.mfsha.linux.NativeSocket;
 
 /** Sends requests to the kernel's network stack over a netlink socket (netlink(7)). */
 final class Netlink implements AutoCloseable {
-    static final int AF_NETLINK = 16;
-    static final int SOCK_RAW = 3;
+    private static final int AF_NETLINK = 16;
+    private static final int SOCK_RAW = 3;
     static final int ROUTE = 0;
     static final int SOCK_DIAG = 4;
     static final int NETFILTER = 12;
@@ -44,13 +44,9 @@ final class Netlink implements AutoCloseable {
         return new Netlink(NativeSocket.open(AF_NETLINK, SOCK_RAW, protocol));
     }
 
-    /** Builds a struct sockaddr_nl without a port, and with a mask of multicast groups. */
-    static byte[] address(int groups) {
-        return ByteBuffer.allocate(12)
-                .order(ByteOrder.nativeOrder())
-                .putShort((short) AF_NETLINK)
-                .putInt(8, groups)
-                .array();
+    /** Returns the struct sockaddr_nl of the kernel. */
+    private static byte[] kernelAddress() {
+        return ByteBuffer.allocate(12).order(ByteOrder.nativeOrder()).putShort((short) AF_NETLINK).array();
     }
 
     /** Allocates a request of the given total length and writes its struct nlmsghdr. */
@@ -75,8 +71,8 @@ final class Netlink implements AutoCloseable {
     }
 
     /** Builds a struct nfgenmsg, the header of every netfilter message. */
-    static byte[] netfilterHeader(int addressFamily, int resource) {
-        return new byte[] {(byte) addressFamily, 0, (byte) (resource >> Byte.SIZE), (byte) resource};
+    static byte[] netfilterHeader(int addressFamily) {
+        return new byte[] {(byte) addressFamily, 0, 0, 0};
     }
 
     /** Builds a struct nlattr with its payload, padded to a multiple of four bytes. */
@@ -94,10 +90,6 @@ final class Netlink implements AutoCloseable {
     /** Builds a NUL-terminated string attribute. */
     static byte[] attribute(int type, String text) {
         return attribute(type, (text + '\0').getBytes(StandardCharsets.US_ASCII));
-    }
-
-    static byte[] bigEndian(int value) {
-        return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
     }
 
     /** Sends a request that has a single reply, and returns the reply including its header. */
@@ -145,7 +137,7 @@ final class Netlink implements AutoCloseable {
     private void send(ByteBuffer request) throws IOException {
         byte[] requestBytes = new byte[request.capacity()];
         request.rewind().get(requestBytes);
-        socket.send(requestBytes, address(0));
+        socket.send(requestBytes, kernelAddress());
     }
 
     private ByteBuffer receive() throws IOException {

@@ -55,7 +55,7 @@ final class Nft {
         byte[] request = Netlink.message(
                 NFT_MSG_GETCHAIN,
                 Netlink.REQUEST,
-                Netlink.netfilterHeader(NFPROTO_INET, 0),
+                Netlink.netfilterHeader(NFPROTO_INET),
                 Netlink.attribute(NFTA_CHAIN_TABLE, table),
                 Netlink.attribute(NFTA_CHAIN_NAME, name));
         try (Netlink kernel = Netlink.open(Netlink.NETFILTER)) {
