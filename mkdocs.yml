@@ -46,6 +46,8 @@ nav:
       - docs/design/protocol.md
       - docs/design/safety.md
       - docs/design/recovery.md
+      - docs/design/interposer.md
+      - docs/design/proposal.md
       - native/README.md
       - docs/decisions.md
       - docs/dependencies.md
