@@ -19,6 +19,12 @@
 /* mfsmaster itself sends a keep-alive after this time, but only if it has no other output for the connection. */
 #define KEEP_ALIVE_INTERVAL (1000 * MILLISECOND)
 
+/*
+ * A client whose replies are held for longer gets no more keep-alives, and reconnects 10 s later. A held reply may
+ * grant the lock on a chunk, and must not arrive after that lock has expired (LOCKTIMEOUT in chunks.c, 120 s).
+ */
+#define KEEP_ALIVE_LIMIT (90000 * MILLISECOND)
+
 static struct connection connections[MAX_DESCRIPTORS];
 
 /* Returns the connection with this descriptor, or NULL if mfsmaster has not accepted one. */
@@ -118,6 +124,12 @@ static bool flush_own(struct connection *connection) {
     return true;
 }
 
+static bool is_keep_alive_due(const struct connection *connection, int64_t now) {
+    return connection->wait != NO_WAIT && connection->may_keep_alive
+        && now - connection->written_at >= KEEP_ALIVE_INTERVAL
+        && (connection->role == CHUNKSERVER || now - connection->marks[0].since < KEEP_ALIVE_LIMIT);
+}
+
 /*
  * Sends the library's own messages that are due. A keep-alive (ANTOAN_NOP) prevents a peer whose replies are held from
  * reconnecting and repeating its requests. None is sent without the lease, so that the peer looks for the next leader.
@@ -133,8 +145,7 @@ void connection_send_own(struct connection *connection, const struct clearance *
             return;
         }
     }
-    if (connection->wait != NO_WAIT && connection->may_keep_alive
-        && clearance->now - connection->written_at >= KEEP_ALIVE_INTERVAL) {
+    if (is_keep_alive_due(connection, clearance->now)) {
         uint8_t payload_bytes = connection->role == CHUNKSERVER ? 0 : 4; /* A client expects a message ID of 0. */
         memset(connection->own, 0, sizeof connection->own);
         connection->own[HEADER_BYTES - 1] = payload_bytes;
