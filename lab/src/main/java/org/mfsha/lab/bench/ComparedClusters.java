@@ -16,7 +16,7 @@ import org.mfsha.lab.system.Commands;
  * Holds the clusters that take turns in a trial. Short turns are needed because the speed of a shared machine varies by
  * 50 % within a minute.
  *
- * @param labs the clusters by their names in the raw data: {@link #MFSHA}, {@link #PLAIN} and possibly {@link #BASELINE}
+ * @param labs the clusters by their names in the raw data: {@link #MFSHA}, {@link #PLAIN} and any {@link #BASELINE}
  * @param baseline the built checkout of an earlier commit, whose agents run in the cluster {@link #BASELINE}
  */
 record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {

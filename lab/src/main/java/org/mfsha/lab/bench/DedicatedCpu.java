@@ -2,6 +2,8 @@ package org.mfsha.lab.bench;
 
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -60,8 +62,15 @@ final class DedicatedCpu implements AutoCloseable {
                 .start();
     }
 
-    /** Dedicates the last CPU to the processes with these ids. */
+    /** Dedicates the last CPU to the processes with these ids, and gives their sessions the same priority. */
     void assign(List<Long> masters) throws IOException, InterruptedException {
+        // An agent raises the priority of its session. Its idle mfsmaster would then displace the plain one.
+        for (long pid : masters) {
+            Path autogroup = Path.of("/proc/" + pid + "/autogroup");
+            if (Files.exists(autogroup)) {
+                Files.writeString(autogroup, "-19");
+            }
+        }
         if (allowed.bitCount() > 1) {
             BigInteger last = BigInteger.ONE.shiftLeft(allowed.bitLength() - 1);
             pin(allProcesses(), allowed.andNot(last));
