@@ -317,19 +317,6 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Makes a standby's agent fail to pace chunk registration until it restarts. mfsha has no setting for that, so this
-     * occupies the name of its nftables chain.
-     */
-    public void preventPacing(String host) throws IOException, InterruptedException {
-        Commands.run(host(host)
-                .namespace()
-                .inside(List.of(
-                        "nft",
-                        "add chain inet mfsha-" + VIRTUAL_IP
-                                + " pacing_queue { type filter hook forward priority 0; }")));
-    }
-
-    /**
      * Starts a chunkserver on a candidate or witness, and waits until it has connected. It does not restart with its
      * host.
      *

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.system.Commands;
 
 /**
@@ -72,6 +73,7 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
             Lab lab = cluster.getValue();
             if (!lab.spec().bare()) {
                 lab.awaitSynchronous(TIMEOUT);
+                RecoveryWait.awaitAgent(lab, TIMEOUT); // The handover closes the connections of a load.
                 since.put(cluster.getKey(), lab.agent(leader(lab)).synchronousSinceMillis());
             }
         }

@@ -1,5 +1,6 @@
 package org.mfsha.lab.bench;
 
+import java.nio.file.Files;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,8 +89,9 @@ final class RecoverySeries implements AutoCloseable {
             if (activity != Trial.Activity.OPEN_LOOP) {
                 yieldCpus(system.lab());
             }
+            Path noPacing = system.lab().host(system.lab().otherCandidate(leader)).var("mfsha").resolve("no-pacing");
             if (!paced) {
-                system.lab().preventPacing(system.lab().otherCandidate(leader));
+                Files.createFile(noPacing);
             }
             int before = cluster.files().remaining();
             Result result;
@@ -98,6 +100,7 @@ final class RecoverySeries implements AutoCloseable {
                 result = new RecoveryTrial(system, trial, activity, cluster.files(), leader).run();
             } finally {
                 renice(0);
+                Files.deleteIfExists(noPacing);
             }
             int used = before - cluster.files().remaining();
             reusable = trial.tool() == Tool.MFSHA

@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.proxy;
 
+import java.nio.file.Files;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -134,8 +135,9 @@ public final class Recovery implements AutoCloseable {
         this.interposer = interposer;
         this.virtualIp = virtualIp;
         this.deletions = deletions;
-        this.pacing = new Pacing(
-                interposer::startRegistrationTurn, predecessor.chunkservers().size());
+        // The benchmarks create this file for their comparison with an unpaced registration.
+        boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
+        this.pacing = new Pacing(paced ? interposer::startRegistrationTurn : _ -> {}, predecessor.chunkservers().size());
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
