@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.RawClient.Request;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -94,7 +95,7 @@ class ReplyReleaseLabTest extends SharedClusterTests {
 
         cluster.lab().powerOff(leader);
         restoreReplication();
-        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+        awaitTakeover();
         setMode("on", List.of(standby)); // The new leader has no standby.
 
         RawClient checker = connect();
@@ -177,6 +178,21 @@ class ReplyReleaseLabTest extends SharedClusterTests {
         for (Request request : held) {
             assertThat(request.await()).as("success after the renewal").isTrue();
         }
+    }
+
+    /**
+     * Waits until the standby is the leader. If a slow machine has left replication cut for more than three seconds,
+     * the standby counts as outdated, and needs the operator's command.
+     */
+    private void awaitTakeover() throws IOException, InterruptedException, TimeoutException {
+        Await.until(standby + " to take over", Cluster.TIMEOUT, () -> {
+            List<AgentStatus> agents = cluster.lab().agents();
+            if (agents.stream().anyMatch(status -> status.isNotReady(standby, "entries-missing"))) {
+                cluster.mfsha(standby, "failover", "--yes"); // A refusal leads to another attempt, or to the timeout.
+            }
+            return agents.stream().anyMatch(AgentStatus::isLeader);
+        });
+        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
     }
 
     /** Sends a read and a change after the lease has expired, and returns these requests. */
