@@ -49,8 +49,8 @@ final class SyncReplication {
     private long nextVersion;
 
     /**
-     * The clock of {@link #standbys}. It stands still while mfsmaster is busy or stopped, because mfsmaster then
-     * neither sends entries nor reads acknowledgements, and a standby must not be blamed for that.
+     * The clock of {@link #standbys}. It does not advance while mfsmaster is busy or stopped, because mfsmaster then
+     * neither sends entries nor reads acknowledgements, and a standby must not count as late for that.
      */
     private long runningNanos;
 

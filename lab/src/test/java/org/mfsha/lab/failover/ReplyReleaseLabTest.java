@@ -146,7 +146,7 @@ class ReplyReleaseLabTest extends SharedClusterTests {
 
     /** The standby remains able to acknowledge entries. It cannot take over, because the witness is frozen too. */
     @ParameterizedTest
-    @ValueSource(strings = "on")
+    @ValueSource(strings = {"on", "off"})
     void mfsmasterOfFrozenAgentSendsNoReplyAfterTheLease(String mode) throws Exception {
         useMode(mode);
         RawClient writer = connect();
@@ -161,7 +161,7 @@ class ReplyReleaseLabTest extends SharedClusterTests {
 
     /** The leader waits for no standby, so that only the lease can hold a reply. */
     @ParameterizedTest
-    @ValueSource(strings = "on")
+    @ValueSource(strings = {"on", "off"})
     void leaderWithoutQuorumSendsNoReplyUntilItsLeaseIsRenewed(String mode) throws Exception {
         useMode(mode);
         RawClient writer = connect();
