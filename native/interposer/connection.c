@@ -135,7 +135,7 @@ static bool is_keep_alive_due(const struct connection *connection, int64_t now) 
  * reconnecting and repeating its requests. None is sent without the lease, so that the peer looks for the next leader.
  */
 void connection_send_own(struct connection *connection, const struct clearance *clearance) {
-    if (!flush_own(connection) || connection->in_message || !clearance->has_lease) {
+    if (!clearance->has_lease || !flush_own(connection) || connection->in_message) {
         return;
     }
     while (chunkserver_has_deferred(connection)
@@ -233,7 +233,9 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
     connection->wait = NO_WAIT;
     int cleared = count_cleared(connection, parts, count);
     int done = 0;
-    if (cleared > 0) {
+    if (cleared > 0 && !clearance.has_lease) {
+        connection->wait = FOR_AGENT; /* The output was cleared earlier, but could not be sent then. */
+    } else if (cleared > 0) {
         done =
             (connection->role == CHUNKSERVER ? send_commands : send_parts)(connection, parts, cleared, clearance.now);
     }
