@@ -61,7 +61,7 @@ test-all: debian host ## Run the long tests, or only some parts of ten minutes (
 	@$(MAKE) --no-print-directory build
 	@scripts/test long $(PART)
 
-sanitize: ## Test the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
+sanitize: ## Test the interposer and the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native check
 

@@ -30,7 +30,13 @@ $(OUT)/%: Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(filter %.c,$^) $(LDFLAGS) -o $@
 
-# The tests in test/. GCC has no libFuzzer, so they need Clang.
+# The tests that need only a C compiler. EMULATOR runs programs that were built for another architecture.
+TESTS := condition-test interposer-test
+
+test: $(addprefix $(OUT)/,$(TESTS))
+	for test in $^; do $(EMULATOR) $$test || exit; done
+
+# The fuzzers and sanitizers. GCC has no libFuzzer, so they need Clang.
 CLANG := clang-19
 SANITIZED_CFLAGS = $(filter-out -D_FORTIFY_SOURCE=%,$(CFLAGS)) -fno-sanitize-recover=all
 FUZZERS := $(patsubst test/%.c,../build/fuzzers/%,$(wildcard test/*_fuzzer.c))
@@ -44,16 +50,17 @@ fuzzers: $(FUZZERS)
 
 check: check-address check-thread
 
-# Builds the programs and the library's test with one sanitizer and UBSan, and runs that test.
+# Builds the programs and the tests with one sanitizer and UBSan, and runs the tests.
 check-%:
 	$(MAKE) CC=$(CLANG) CFLAGS='$(SANITIZED_CFLAGS) -fsanitize=$*,undefined' LDFLAGS= \
-	    OUT=../build/sanitized/$* $(addprefix ../build/sanitized/$*/,mfsha-guard mfsha-hook-client synchronous-test)
+	    OUT=../build/sanitized/$* $(addprefix ../build/sanitized/$*/,mfsha-guard mfsha-hook-client synchronous-test) \
+	    test
 	../build/sanitized/$*/synchronous-test
 
-$(OUT)/synchronous-test: test/synchronous_test.c $(SOURCES)
+$(OUT)/%-test: test/%_test.c $(SOURCES)
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $< -o $@
 
-.PHONY: all check clean fuzzers
+.PHONY: all check clean fuzzers test
 clean:
 	rm -rf $(OUT)

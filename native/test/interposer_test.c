@@ -1,0 +1,682 @@
+/*
+ * Tests the behaviour of the interposer; each test in a process of its own. Messages are written as a list of
+ * NAME[:CHUNK[/ORIGINAL]], with the names of KINDS. For a reply, the chunk only distinguishes it from the others.
+ */
+#include "interposer_fixture.h"
+
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+
+static struct peer *client, *server;
+
+/* Parses the next message of a list, and returns whether there is one. */
+static bool parse(const char **list, char name[16], uint64_t *chunk, uint64_t *original) {
+    int length = 0;
+    *chunk = *original = 0;
+    bool found = sscanf(*list, " %15[a-z_]%n:%lx%n/%lx%n", name, &length, chunk, &length, original, &length) > 0;
+    *list += length;
+    return found;
+}
+
+/* Appends messages to mfsmaster's output, and writes it. */
+static void offer(struct peer *peer, const char *list) {
+    char name[16];
+    for (uint64_t chunk, original; parse(&list, name, &chunk, &original);) {
+        enqueue(peer, name, chunk, 0, original);
+    }
+    write_output(peer);
+}
+
+/* Returns whether a peer has received exactly these messages since the last call. */
+static bool got(struct peer *peer, const char *list) {
+    static uint8_t expected[STREAM_BYTES], actual[STREAM_BYTES];
+    char name[16];
+    size_t length = 0;
+    for (uint64_t chunk, original; parse(&list, name, &chunk, &original);) {
+        length += encode_message(expected + length, name, chunk, 0, original);
+    }
+    return receive_all(peer, actual) == length && memcmp(actual, expected, length) == 0;
+}
+
+/* Voids a standby's acknowledgements, and leaves the condition as it is. */
+static void void_acks(int standby) {
+    struct progress progress;
+    control_lock(&agent, &progress);
+    control_void_acks(&agent, standby);
+    control_unlock(&agent, agent.control->awaited, agent.control->limit);
+}
+
+/* Acknowledges all entries before a version, and runs one turn. */
+static void ack(int standby, int64_t version) {
+    send_signed_ack(standby, version, standby_keys[standby]);
+    turn();
+}
+
+static void pass_time(int64_t nanos) {
+    test_time += nanos;
+    turn();
+}
+
+static void release_deletions(int64_t serial) {
+    control_release_deletions(&agent, serial);
+    turn();
+}
+
+static void start_turn(int64_t end) {
+    control_start_turn(&agent, end);
+    deliver_agent_messages();
+}
+
+/* Runs a turn, and returns whether the agent then receives exactly one event, with these values. */
+static bool reported(int64_t kind, int64_t value, int64_t serial) {
+    struct event received[MAX_EVENTS];
+    const struct event expected = {kind, (int64_t) INADDR_LOOPBACK << 16 | port_of(server->remote), value, serial};
+    turn();
+    return control_receive(&agent, received) == 1 && memcmp(received, &expected, sizeof expected) == 0;
+}
+
+static void await_success(pid_t child) {
+    int result;
+    CHECK(waitpid(child, &result, 0) == child && result == 0);
+}
+
+/* Replies */
+
+static void reply_waits_for_exactly_the_entries_before_it(void) {
+    offer(client, "reply:1");
+    CHECK(got(client, "reply:1"));
+    int64_t first = log_entry();
+    offer(client, "reply:2");
+    int64_t second = log_entry();
+    offer(client, "reply:3 reply:4");
+    log_entry();
+    ack(0, first - 1);
+    CHECK(got(client, ""));
+    ack(0, first);
+    CHECK(got(client, "reply:2"));
+    ack(0, second);
+    CHECK(got(client, "reply:3 reply:4"));
+}
+
+static void reply_waits_for_all_awaited_standbys_and_for_no_other(void) {
+    set_condition(3, INT64_MAX);
+    int64_t first = log_entry();
+    offer(client, "reply:1");
+    int64_t second = log_entry();
+    offer(client, "reply:2");
+    ack(1, second);
+    CHECK(got(client, ""));
+    ack(0, first);
+    CHECK(got(client, "reply:1"));
+    set_condition(2, 0);
+    turn();
+    CHECK(got(client, "reply:2"));
+}
+
+static void limit_releases_replies_only_after_the_unlock(void) {
+    struct progress progress;
+    int64_t first = log_entry();
+    offer(client, "reply:1");
+    log_entry();
+    offer(client, "reply:2");
+    control_lock(&agent, &progress);
+    ack(0, first);
+    CHECK(progress.end == next_version && got(client, ""));
+    turn_within(-1); /* The agent does not signal the unlock, so this must return by itself. */
+    control_unlock(&agent, 0, first);
+    turn();
+    CHECK(got(client, "reply:1"));
+}
+
+static void endless_limit_does_not_release_later_entries(void) {
+    set_condition(0, INT64_MAX);
+    log_entry();
+    offer(client, "reply:1");
+    set_condition(1, 0);
+    log_entry();
+    offer(client, "reply:2");
+    CHECK(got(client, "reply:1"));
+}
+
+static void forged_and_late_acknowledgements_are_ignored(void) {
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    send_signed_ack(0, version, standby_keys[1]);
+    turn();
+    CHECK(send(standby_sockets[0], "short", 5, 0) == 5);
+    ack(0, version - 1);
+    ack(0, version - 2);
+    ack(0, -1);
+    CHECK(got(client, "") && agent.status->acked[0] == version - 1);
+}
+
+static void voided_standby_counts_only_after_a_new_subscription_and_acknowledgement(void) {
+    struct progress progress;
+    ack(0, next_version + 1);
+    void_acks(0);
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    ack(0, version + 1);
+    control_lock(&agent, &progress);
+    control_unlock(&agent, 1, 0);
+    subscribe_standby(0);
+    CHECK(progress.acked[0] == 0 && got(client, ""));
+    ack(0, version);
+    CHECK(got(client, "reply:1"));
+}
+
+static void new_subscription_keeps_the_version_and_rejects_the_old_key(void) {
+    const uint64_t old_key[2] = {standby_keys[0][0], standby_keys[0][1]};
+    ack(0, next_version + 1);
+    subscribe_standby(0);
+    log_entry();
+    offer(client, "reply:1");
+    send_signed_ack(0, log_entry(), old_key);
+    offer(client, "reply:2");
+    turn();
+    CHECK(got(client, "reply:1"));
+}
+
+static void steady_stream_of_entries_does_not_starve_replies(void) {
+    const int lag = 3 * MAX_MARKS;
+    for (int i = 0; i < 200; i++) {
+        int64_t version = log_entry();
+        offer(client, "reply");
+        ack(0, version - lag);
+        int sent = (int) (client->unread / client->ends[0]);
+        CHECK(sent <= (i < lag ? 0 : i + 1 - lag) && sent >= i + 1 - 2 * lag);
+    }
+}
+
+static void metalogger_is_never_held_and_agent_waits_only_for_the_lease(void) {
+    struct peer *metalogger = accept_peer(METALOGGER), *own = accept_peer(AGENT);
+    log_entry();
+    offer(own, "reply:1");
+    control_set_lease(&agent, 0);
+    offer(own, "reply:2");
+    offer(metalogger, "reply:3");
+    CHECK(got(own, "reply:1") && got(metalogger, "reply:3"));
+}
+
+static void held_reply_lets_poll_sleep_until_it_is_released(void) {
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    CHECK(turn() == 0);
+    send_signed_ack(0, version, standby_keys[0]);
+    CHECK(turn_within(-1) == 1 && got(client, "reply:1"));
+    log_entry();
+    offer(client, "reply:2");
+    set_condition(0, INT64_MAX);
+    CHECK(turn_within(-1) == 1 && got(client, "reply:2"));
+}
+
+static void agent_observes_the_oldest_hold_and_the_waits(void) {
+    struct observation seen;
+    const int64_t start = test_time, version = log_entry();
+    offer(server, "set_version:1");
+    pass_time(5);
+    offer(client, "reply");
+    pass_time(2);
+    control_observe(&agent, &seen);
+    CHECK(seen.held_since == start && seen.polled_at == test_time && seen.waits == 0);
+    ack(0, version);
+    turn();
+    control_observe(&agent, &seen);
+    CHECK(seen.held_since == 0 && seen.waits == 2 && seen.waited == 7 + 2);
+}
+
+/* The lease */
+
+static void nothing_is_sent_from_the_end_of_the_lease_until_it_is_renewed(void) {
+    start_turn(test_time);
+    offer(server, "list_reply delete:1");
+    control_set_lease(&agent, test_time + 1);
+    offer(client, "registered");
+    CHECK(got(client, "registered"));
+    pass_time(1);
+    offer(client, "reply:1");
+    offer(server, "create:2");
+    start_turn(0);
+    release_deletions(1);
+    pass_time(5 * SECOND);
+    CHECK(got(client, "") && got(server, ""));
+    control_set_lease(&agent, INT64_MAX);
+    turn();
+    CHECK(got(client, "client_nop reply:1") && got(server, "list_reply delete:1 create:2"));
+}
+
+static void output_that_waits_for_a_full_socket_is_not_sent_after_the_lease(void) {
+    offer(server, "delete:1");
+    client->space = server->space = 0;
+    offer(client, "reply:1");
+    offer(server, "create:2");
+    release_deletions(1);
+    control_set_lease(&agent, 0);
+    client->space = server->space = UNLIMITED;
+    turn();
+    CHECK(got(client, "") && got(server, ""));
+    control_set_lease(&agent, INT64_MAX);
+    turn();
+    CHECK(got(client, "reply:1") && got(server, "delete:1 create:2"));
+}
+
+static void nothing_is_sent_after_the_agent_has_closed_or_died(void) {
+    CHECK(close(agent.channel) == 0); /* Its death leaves the lease in the page. */
+    turn();
+    offer(client, "reply");
+    offer(server, "create:1");
+    pass_time(5 * SECOND);
+    CHECK(turn() == 0 && got(client, "") && got(server, "") && channel < 0);
+    control_close(&agent);
+}
+
+static void closing_the_agent_ends_the_lease_at_once(void) {
+    control_close(&agent);
+    offer(client, "reply");
+    CHECK(got(client, ""));
+}
+
+static void mfsmaster_cannot_change_the_control_page_or_resize_a_page(void) {
+    const int fd = agent.page_fds[0];
+    CHECK(mprotect((void *) control, sizeof *control, PROT_READ | PROT_WRITE) < 0 && errno == EACCES);
+    CHECK(mmap(NULL, sizeof *control, PROT_WRITE, MAP_SHARED, fd, 0) == MAP_FAILED && errno == EPERM);
+    CHECK(pwrite(fd, "x", 1, 0) < 0 && errno == EPERM);
+    CHECK(fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, 8) < 0 && errno == EPERM);
+    for (int i = 0; i < 2; i++) {
+        CHECK(ftruncate(agent.page_fds[i], 0) < 0 && ftruncate(agent.page_fds[i], 1 << 20) < 0 && errno == EPERM);
+    }
+}
+
+/* Keep-alives and short writes */
+
+static void client_gets_keep_alives_only_after_its_registration(void) {
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    pass_time(2 * SECOND);
+    ack(0, version);
+    offer(client, "registered:1"); /* the challenge for a password */
+    version = log_entry();
+    offer(client, "registered:2");
+    pass_time(2 * SECOND);
+    ack(0, version);
+    pass_time(2 * SECOND); /* Nothing is held, so this is mfsmaster's business. */
+    CHECK(got(client, "reply:1 registered:1 registered:2"));
+    log_entry();
+    offer(client, "reply:2");
+    CHECK(got(client, "client_nop"));
+    pass_time(SECOND - 1);
+    CHECK(got(client, ""));
+    pass_time(1);
+    CHECK(got(client, "client_nop"));
+}
+
+static void chunkserver_gets_keep_alives_even_outside_the_main_loop(void) {
+    log_entry();
+    offer(server, "set_version:1");
+    pass_time(SECOND);
+    test_time += SECOND;
+    write_output(server);
+    CHECK(got(server, "nop nop"));
+}
+
+static void only_chunkserver_gets_keep_alives_after_ninety_seconds(void) {
+    offer(client, "registered");
+    log_entry();
+    offer(client, "reply:1");
+    offer(server, "set_version:1");
+    pass_time(89 * SECOND);
+    CHECK(got(client, "registered client_nop") && got(server, "nop"));
+    log_entry();
+    offer(client, "reply:2");
+    pass_time(SECOND);
+    CHECK(got(client, "") && got(server, "nop"));
+}
+
+static void own_messages_never_split_a_message_and_are_never_split(void) {
+    for (size_t space = 1; space < DELETION_BYTES; space++) {
+        offer(server, "delete:1");
+        server->space = space;
+        offer(server, "create:2");
+        server->space = UNLIMITED;
+        control_release_deletions(&agent, deletion_count);
+        turn();
+        server->space = space;
+        turn();
+        server->space = UNLIMITED;
+        offer(server, "create:3");
+        CHECK(got(server, "create:2 delete:1 create:3"));
+
+        int64_t version = log_entry();
+        offer(server, "set_version:4");
+        server->space = space % HEADER_BYTES;
+        pass_time(SECOND);
+        ack(0, version);
+        server->space = UNLIMITED;
+        write_output(server);
+        CHECK(got(server, "nop set_version:4"));
+    }
+}
+
+static void rest_of_a_message_is_not_mistaken_for_a_deletion(void) {
+    enqueue(server, "duptrunc", 1, MATOCS_DELETE, (uint64_t) (DELETION_BYTES - HEADER_BYTES) << 32);
+    server->space = output_end(server) - DELETION_BYTES;
+    write_output(server);
+    server->space = UNLIMITED;
+    turn();
+    CHECK(server->unread == output_end(server) && deletion_count == 0);
+}
+
+static void tiny_socket_buffer_does_not_corrupt_the_stream(void) {
+    static uint8_t stream[STREAM_BYTES];
+    size_t length = 0, at = 0;
+    int short_writes = 0, deletions = 0;
+    CHECK(setsockopt(server->fd, SOL_SOCKET, SO_SNDBUF, &(int) {1}, sizeof(int)) == 0);
+    for (int i = 0; i < 2; i++) {
+        offer(server, "delete:1 large:2 large:3");
+    }
+    while (length < output_end(server)) {
+        short_writes += connection_find(server->fd)->in_message;
+        length += receive_all(server, stream + length);
+        release_deletions(deletion_count);
+    }
+    for (int i = 0; i < server->message_count || at < length; i++) {
+        for (; at < length && decode(stream + at, 4) == MATOCS_DELETE; at += DELETION_BYTES, deletions++) {
+            CHECK(memcmp(stream + at, outputs[server - peers], DELETION_BYTES) == 0);
+        }
+        if (i % 3 != 0) {
+            size_t bytes = server->ends[i] - server->ends[i - 1];
+            CHECK(memcmp(stream + at, outputs[server - peers] + server->ends[i - 1], bytes) == 0);
+            at += bytes;
+        }
+    }
+    CHECK(short_writes > 0 && deletions == 2);
+}
+
+/* Chunkservers */
+
+static void only_creations_that_are_next_in_line_pass_without_a_standby(void) {
+    int64_t version = log_entry();
+    offer(server, "create:1 duplicate:2/9 duptrunc:3/9 set_version:4 create:5");
+    offer(client, "create:1");
+    CHECK(got(server, "create:1 duplicate:2/9 duptrunc:3/9") && got(client, ""));
+    ack(0, version);
+    CHECK(got(server, "set_version:4 create:5"));
+}
+
+static void deletion_waits_for_its_entry_and_then_for_its_record(void) {
+    int64_t version = log_entry();
+    offer(server, "delete:1");
+    CHECK(!reported(DELETION_DEFERRED, 1, 1));
+    ack(0, version);
+    CHECK(reported(DELETION_DEFERRED, 1, 1));
+    offer(server, "delete:2 set_version:3");
+    CHECK(reported(DELETION_DEFERRED, 2, 2) && got(server, "set_version:3"));
+    release_deletions(1);
+    CHECK(got(server, "delete:1"));
+    release_deletions(2);
+    CHECK(got(server, "delete:2"));
+}
+
+static void command_for_the_same_chunk_waits_for_the_deletion(void) {
+    const char *commands[] = {"set_version:1", "create:1", "duplicate:2/1", "duptrunc:2/1", "create:1000000000000001"};
+    for (int i = 0; i < 5; i++) {
+        char expected[64];
+        snprintf(expected, sizeof expected, "delete:1 %s create:3", commands[i]);
+        offer(server, expected);
+        turn();
+        CHECK(got(server, ""));
+        release_deletions(i + 1);
+        CHECK(got(server, expected));
+    }
+}
+
+static void full_table_of_deletions_blocks_the_connection(void) {
+    for (int i = 0; i <= MAX_DELETIONS; i++) {
+        offer(server, "delete:1");
+    }
+    offer(server, "create:2");
+    pass_time(SECOND);
+    CHECK(got(server, "nop"));
+    release_deletions(1);
+    CHECK(got(server, "delete:1 create:2"));
+}
+
+static void deletion_that_cannot_be_reported_blocks_the_connection(void) {
+    struct event received[MAX_EVENTS];
+    while (agent_report((struct event) {0})) {
+    }
+    offer(server, "delete:1 create:2");
+    release_deletions(0);
+    CHECK(got(server, "") && deletion_count == 0);
+    while (control_receive(&agent, received) > 0) {
+    }
+    turn();
+    CHECK(control_receive(&agent, received) == MAX_EVENTS);
+    CHECK(reported(DELETION_DEFERRED, 1, 1) && got(server, "create:2"));
+}
+
+static void only_final_results_of_deletions_are_reported_at_any_split(void) {
+    uint8_t input[128], copy[sizeof input];
+    size_t length = encode_message(input, "duptrunc", 0, 0, 0);
+    encode_message(input + HEADER_BYTES, "deleted", 1, 0, 0); /* It only looks like a result. */
+    length += encode_message(input + length, "nop", 0, 0, 0);
+    length += encode_message(input + length, "deleted", 2, 1 << 24, 0); /* an error */
+    length += encode_message(input + length, "deleted", 3, 0, 0);
+    for (size_t split = 1; split < length; split++) {
+        input[length - 1] = split % 2 == 0 ? STATUS_OK : STATUS_NO_CHUNK;
+        for (struct peer *peer = client; peer <= server; peer++) {
+            CHECK(write(peer->remote, input, length) == (ssize_t) length);
+            await_input(peer->fd);
+            CHECK(read(peer->fd, copy, split) == (ssize_t) split);
+            CHECK(read(peer->fd, copy + split, sizeof copy - split) == (ssize_t) (length - split));
+        }
+        CHECK(memcmp(copy, input, length) == 0 && reported(DELETION_FINISHED, 3, 0));
+    }
+}
+
+static void reply_to_a_list_of_chunks_waits_from_the_end_of_a_turn_until_the_next(void) {
+    start_turn(test_time + 1);
+    offer(server, "list_reply");
+    CHECK(got(server, "list_reply"));
+    pass_time(1);
+    offer(server, "list_reply set_version:1");
+    CHECK(reported(REGISTRATION_STOPPED, test_time, 0) && got(server, "set_version:1"));
+    control_start_turn(&agent, test_time + 1);
+    turn_within(-1);
+    CHECK(got(server, "list_reply"));
+    pass_time(1);
+    offer(server, "list_reply");
+    CHECK(got(server, ""));
+    start_turn(0);
+    offer(server, "list_reply");
+    CHECK(got(server, "list_reply list_reply"));
+}
+
+/* Idle connections and forks */
+
+static void park(struct peer *peer) {
+    pass_time(SECOND / 2);
+    CHECK(connection_find(peer->fd)->parked);
+}
+
+static void parked_connection_wakes_for_input_output_and_a_reset(void) {
+    char byte;
+    park(client);
+    CHECK(write(client->remote, "x", 1) == 1);
+    CHECK(turn_within(-1) == 1 && client->revents == POLLIN && read(client->fd, &byte, 1) == 1);
+    park(client);
+    enqueue(client, "reply", 1, 0, 0);
+    CHECK(turn_within(-1) == 1 && got(client, "reply:1"));
+    int64_t version = log_entry();
+    offer(client, "reply:2");
+    park(client);
+    ack(0, version);
+    CHECK(got(client, "reply:2") && close(client->remote) == 0);
+    CHECK(turn_within(-1) == 1 && (client->revents & POLLHUP) != 0);
+}
+
+static void reused_descriptor_inherits_nothing_although_a_child_keeps_the_old_socket(void) {
+    const int fd = server->fd, old_remote = server->remote;
+    int hold[2];
+    offer(server, "delete:1");
+    log_entry();
+    offer(server, "set_version:2");
+    park(server);
+    CHECK(pipe(hold) == 0);
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(close(hold[1]) == 0 && read(hold[0], &hold[1], 1) == 0 ? 0 : 1);
+    }
+    const int old_socket = dup(fd);
+    listeners[AGENT] = socket(AF_INET, SOCK_STREAM, 0); /* an ordinary client, created while the number is taken */
+    CHECK(close(fd) == 0);
+    peer_count--;
+    struct peer *successor = accept_peer(AGENT);
+    CHECK(successor->fd == fd && write(old_remote, "x", 1) == 1);
+    await_input(old_socket);
+    control_release_deletions(&agent, 1);
+    set_condition(0, INT64_MAX);
+    CHECK(turn() == 0 && turn() == 0 && got(successor, "") && close(hold[1]) == 0);
+    await_success(child);
+}
+
+static void forked_child_is_inactive_and_does_not_disturb_its_parent(void) {
+    struct observation before, after;
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    park(server);
+    control_observe(&agent, &before);
+    pid_t child = fork();
+    if (child == 0) {
+        CHECK(!active && channel < 0 && close(server->fd) == 0 && close(client->fd) == 0);
+        peer_count = 0;
+        pass_time(SECOND);
+        log_entry();
+        _exit(0);
+    }
+    await_success(child);
+    control_observe(&agent, &after);
+    CHECK(after.polled_at == before.polled_at && agent.status->end == version);
+    ack(0, version);
+    CHECK(got(client, "reply:1") && write(server->remote, "x", 1) == 1);
+    CHECK(turn_within(-1) == 1 && server->revents == POLLIN);
+}
+
+/* The changelog */
+
+static bool file_has(const char *name, const char *expected) {
+    char text[64] = "";
+    FILE *file = fopen(name, "r");
+    CHECK(fileno(file) == fileno_unlocked(file) && fread(text, 1, sizeof text - 1, file) > 0);
+    return fclose(file) == 0 && unlink(name) == 0 && strcmp(text, expected) == 0;
+}
+
+static void changelog_is_appended_synced_and_rotated(void) {
+    CHECK(fclose(entries) == 0);
+    for (int i = 0; i < 3; i++) {
+        CHECK(i < 2 || rename("changelog.0.mfs", "changelog.1.mfs") == 0);
+        entries = fopen("changelog.0.mfs", "a");
+        int64_t version = log_entry();
+        int fd = fileno(entries);
+        CHECK(agent.status->end == version && fsync(fd) == 0 && fclose(entries) == 0 && fcntl(fd, F_GETFD) < 0);
+    }
+    CHECK(file_has("changelog.1.mfs", "100: 1|NOP()\n101: 1|NOP()\n") && file_has("changelog.0.mfs", "102: 1|NOP()\n"));
+}
+
+static void entries_count_even_if_they_cannot_be_stored(void) {
+    CHECK(fclose(entries) == 0 && mkdir("changelog.0.mfs", 0700) == 0);
+    entries = fopen("changelog.0.mfs", "a");
+    int64_t version = log_entry();
+    CHECK(agent.status->end == version && rmdir("changelog.0.mfs") == 0);
+    CHECK(signal(SIGXFSZ, SIG_IGN) != SIG_ERR && setrlimit(RLIMIT_FSIZE, &(struct rlimit) {16, 16}) == 0);
+    for (int i = 0; i < 3; i++) {
+        version = log_entry();
+        CHECK(agent.status->end == version);
+    }
+    CHECK(file_has("changelog.0.mfs", "101: 1|NOP()\n102"));
+}
+
+static void long_entry_counts_once_and_without_a_flush(void) {
+    CHECK(fprintf(entries, "100: 1|SETXATTR(%0*d)\n", 3 * BUFSIZ, 999) > 0 && agent.status->end == 101);
+    CHECK(fprintf(entries, "101: 1|NOP()\n") > 0 && agent.status->end == 102);
+}
+
+/* Before the agent has attached */
+
+static void entries_and_replies_from_before_the_attachment_are_held(void) {
+    client = accept_peer(CLIENT);
+    offer(client, "reply:1");
+    int64_t version = log_entry();
+    offer(client, "reply:2");
+    turn();
+    CHECK(got(client, ""));
+    attach();
+    CHECK(got(client, "reply:1"));
+    ack(0, version);
+    CHECK(got(client, "reply:2"));
+}
+
+static void run(const char *name, void (*test)(void), bool attached) {
+    char directory[] = "/tmp/mfsha-interposer-XXXXXX";
+    printf("%s\n", name);
+    CHECK(fflush(stdout) == 0 && mkdtemp(directory) != NULL);
+    pid_t child = fork();
+    if (child == 0) {
+        alarm(TIMEOUT_MILLIS / 1000);
+        CHECK(chdir(directory) == 0);
+        start_unattached();
+        if (attached) {
+            attach();
+            client = accept_peer(CLIENT);
+            server = accept_peer(CHUNKSERVER);
+        }
+        test();
+        _exit(0);
+    }
+    int result;
+    CHECK(waitpid(child, &result, 0) == child && rmdir(directory) == 0 && result == 0);
+}
+
+#define RUN(test) run(#test, test, true)
+#define RUN_UNATTACHED(test) run(#test, test, false)
+
+int main(void) {
+    RUN(reply_waits_for_exactly_the_entries_before_it);
+    RUN(reply_waits_for_all_awaited_standbys_and_for_no_other);
+    RUN(limit_releases_replies_only_after_the_unlock);
+    RUN(endless_limit_does_not_release_later_entries);
+    RUN(forged_and_late_acknowledgements_are_ignored);
+    RUN(voided_standby_counts_only_after_a_new_subscription_and_acknowledgement);
+    RUN(new_subscription_keeps_the_version_and_rejects_the_old_key);
+    RUN(steady_stream_of_entries_does_not_starve_replies);
+    RUN(metalogger_is_never_held_and_agent_waits_only_for_the_lease);
+    RUN(held_reply_lets_poll_sleep_until_it_is_released);
+    RUN(agent_observes_the_oldest_hold_and_the_waits);
+    RUN(nothing_is_sent_from_the_end_of_the_lease_until_it_is_renewed);
+    RUN(output_that_waits_for_a_full_socket_is_not_sent_after_the_lease);
+    RUN(nothing_is_sent_after_the_agent_has_closed_or_died);
+    RUN(closing_the_agent_ends_the_lease_at_once);
+    RUN(mfsmaster_cannot_change_the_control_page_or_resize_a_page);
+    RUN(client_gets_keep_alives_only_after_its_registration);
+    RUN(chunkserver_gets_keep_alives_even_outside_the_main_loop);
+    RUN(only_chunkserver_gets_keep_alives_after_ninety_seconds);
+    RUN(own_messages_never_split_a_message_and_are_never_split);
+    RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
+    RUN(tiny_socket_buffer_does_not_corrupt_the_stream);
+    RUN(only_creations_that_are_next_in_line_pass_without_a_standby);
+    RUN(deletion_waits_for_its_entry_and_then_for_its_record);
+    RUN(command_for_the_same_chunk_waits_for_the_deletion);
+    RUN(full_table_of_deletions_blocks_the_connection);
+    RUN(deletion_that_cannot_be_reported_blocks_the_connection);
+    RUN(only_final_results_of_deletions_are_reported_at_any_split);
+    RUN(reply_to_a_list_of_chunks_waits_from_the_end_of_a_turn_until_the_next);
+    RUN(parked_connection_wakes_for_input_output_and_a_reset);
+    RUN(reused_descriptor_inherits_nothing_although_a_child_keeps_the_old_socket);
+    RUN(forked_child_is_inactive_and_does_not_disturb_its_parent);
+    RUN(changelog_is_appended_synced_and_rotated);
+    RUN(entries_count_even_if_they_cannot_be_stored);
+    RUN(long_entry_counts_once_and_without_a_flush);
+    RUN_UNATTACHED(entries_and_replies_from_before_the_attachment_are_held);
+    return 0;
+}
