@@ -11,6 +11,7 @@
 #include <netinet/in.h>
 
 /* The types of messages (MFSCommunication.h, 3.0.117 to 4.59.2). */
+#define MATOCS_MASTER_ACK 104
 #define MATOCS_CREATE 110
 #define MATOCS_DUPLICATE 130
 #define MATOCS_DUPTRUNC 170
@@ -20,10 +21,11 @@
 #define KEEP_ALIVE_INTERVAL (1000 * MILLISECOND)
 
 /*
- * A client whose replies are held for longer gets no more keep-alives, and reconnects 10 s later. A held reply may
- * grant the lock on a chunk, and must not arrive after that lock has expired (LOCKTIMEOUT in chunks.c, 120 s).
+ * A connection whose output is held for this long is closed. A held reply may grant the lock on a chunk for 120 s
+ * (LOCKTIMEOUT in chunks.c), and the write that follows can take 81 s (writedata.c). mfsmaster could otherwise copy the
+ * chunk in the middle of that write. It also gives up commands to chunkservers after 120 s.
  */
-#define KEEP_ALIVE_LIMIT (90000 * MILLISECOND)
+#define MAX_HOLD (35000 * MILLISECOND)
 
 static struct connection connections[MAX_DESCRIPTORS];
 
@@ -74,9 +76,17 @@ static void add_mark(struct connection *connection, int64_t offered, int64_t now
     connection->marks[connection->mark_count - 1].version = version;
 }
 
-/* Returns whether the output before the first mark may be sent. */
-bool connection_can_resume(const struct connection *connection, const struct clearance *clearance) {
+static bool is_first_mark_released(const struct connection *connection, const struct clearance *clearance) {
     return connection->mark_count > 0 && clearance->has_lease && connection->marks[0].version <= clearance->version;
+}
+
+static bool is_overdue(const struct connection *connection, int64_t now) {
+    return connection->mark_count > 0 && now - connection->marks[0].since >= MAX_HOLD;
+}
+
+/* Returns whether a write that has stopped at the first mark would now have another result. */
+bool connection_can_resume(const struct connection *connection, const struct clearance *clearance) {
+    return is_first_mark_released(connection, clearance) || is_overdue(connection, clearance->now);
 }
 
 static void remove_first_mark(struct connection *connection) {
@@ -85,7 +95,7 @@ static void remove_first_mark(struct connection *connection) {
 }
 
 static void clear_marks(struct connection *connection, const struct clearance *clearance) {
-    while (connection_can_resume(connection, clearance)) {
+    while (is_first_mark_released(connection, clearance)) {
         connection->cleared = connection->marks[0].offset;
         REPORT(status->waited, status->waited + clearance->now - connection->marks[0].since);
         REPORT(status->waits, status->waits + 1);
@@ -126,8 +136,7 @@ static bool flush_own(struct connection *connection) {
 
 static bool is_keep_alive_due(const struct connection *connection, int64_t now) {
     return connection->wait != NO_WAIT && connection->may_keep_alive
-        && now - connection->written_at >= KEEP_ALIVE_INTERVAL
-        && (connection->role == CHUNKSERVER || now - connection->marks[0].since < KEEP_ALIVE_LIMIT);
+        && now - connection->written_at >= KEEP_ALIVE_INTERVAL;
 }
 
 /*
@@ -166,6 +175,15 @@ static int count_cleared(const struct connection *connection, const struct iovec
     return cleared;
 }
 
+/* Returns whether a message is the reply to a client's registration, or accepts that of a chunkserver. */
+static bool is_registration_reply(const struct connection *connection, const struct iovec *part) {
+    if (connection->role != CHUNKSERVER) {
+        return message_type(part) == MATOCL_FUSE_REGISTER;
+    }
+    return message_type(part) == MATOCS_MASTER_ACK && part->iov_len > HEADER_BYTES
+        && ((const uint8_t *) part->iov_base)[HEADER_BYTES] == 0;
+}
+
 /* Sends parts, and returns how many were sent completely, or -1 with errno set if not a single byte was sent. */
 static int send_parts(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
     ssize_t left = flush_own(connection) ? system_writev(connection->fd, parts, count) : -1;
@@ -176,7 +194,7 @@ static int send_parts(struct connection *connection, const struct iovec *parts, 
     connection->written_at = now;
     int done = 0;
     for (; done < count && (size_t) left >= parts[done].iov_len; left -= (ssize_t) parts[done++].iov_len) {
-        connection->has_session = connection->has_session || message_type(&parts[done]) == MATOCL_FUSE_REGISTER;
+        connection->registered = connection->registered || is_registration_reply(connection, &parts[done]);
         connection->in_message = false;
     }
     connection->in_message |= left > 0;
@@ -209,21 +227,32 @@ static int send_commands(struct connection *connection, const struct iovec *part
 
 /*
  * Returns whether a keep-alive may precede a message. A mount does not expect one while it registers (mastercomm.c,
- * fs_connect), and MooseFS 3's mfscli never does.
+ * fs_connect), and MooseFS 3's mfscli never does. A chunkserver of MooseFS 3 would take it for a sign of an old master,
+ * and register without its labels (masterconn.c, masterconn_gotpacket).
  */
 static bool accepts_keep_alive(const struct connection *connection, const struct iovec *next) {
     int64_t type = message_type(next);
-    return type >= 0 && type != MATOCL_FUSE_REGISTER && (connection->role == CHUNKSERVER || connection->has_session);
+    return connection->registered && type >= 0 && type != MATOCL_FUSE_REGISTER;
 }
 
-/* Like writev, but sends only the messages that may be sent now, and fails with EAGAIN if there are none. */
+/*
+ * Like writev, but sends only the messages that may be sent now, and fails with EAGAIN if there are none. Fails with
+ * ETIMEDOUT if one is overdue, whereupon mfsmaster closes the connection.
+ */
 ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count) {
     const int64_t start = connection->sent;
     int64_t offered = start;
     for (int i = 0; i < count; i++) {
         offered += (int64_t) parts[i].iov_len;
     }
+    if (connection->wait != NO_WAIT) {
+        main_loop_catch_up();
+    }
     const struct clearance clearance = agent_clearance();
+    if (is_overdue(connection, clearance.now)) {
+        errno = ETIMEDOUT;
+        return -1;
+    }
     add_mark(connection, offered, clearance.now);
     clear_marks(connection, &clearance);
     if (connection->role == CHUNKSERVER && clearance.has_lease) {
@@ -250,7 +279,6 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
     }
     if (connection->wait != NO_WAIT) {
         connection->may_keep_alive = accepts_keep_alive(connection, &parts[done]);
-        /* During a long operation, mfsmaster writes without returning to its main loop (main.c, main_keep_alive). */
         connection_send_own(connection, &clearance);
     }
     if (connection->sent == start && offered > start) {

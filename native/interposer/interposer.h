@@ -82,7 +82,7 @@ struct connection {
     int fd;
     enum wait wait;      /* as of the last write; FOR_RELEASE means that it has stopped at the first mark */
     bool in_message;     /* whether only a part of a message has been sent */
-    bool has_session;    /* whether the peer has received a reply to its registration */
+    bool registered;     /* whether the peer has received a reply to its registration */
     bool may_keep_alive; /* whether the peer accepts a keep-alive in place of the first held message */
 
     /* Used by main_loop.c. */
@@ -148,6 +148,7 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
 
 /* main_loop.c */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);
+void main_loop_catch_up(void);
 void main_loop_unpark(struct connection *connection);
 
 static inline int system_close(int fd) {

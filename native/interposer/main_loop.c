@@ -18,6 +18,12 @@
 /* The agent does not signal the end of a change of the release condition, which takes it some microseconds. */
 #define LOCKED_TIMEOUT_MILLIS 1
 
+/* mfsmaster returns to its main loop at least this often, unless it is busy. */
+#define LOOP_INTERVAL (10 * MILLISECOND)
+
+/* The longest time for which a signal waits for the release of the held replies. */
+#define MAX_SIGNAL_DELAY (1000 * MILLISECOND)
+
 /* The descriptors that are passed to the kernel, and for those of mfsmaster their positions in its own set. */
 static struct pollfd polled[MAX_DESCRIPTORS + 1 + AGENT_DESCRIPTORS];
 static int positions[MAX_DESCRIPTORS];
@@ -27,6 +33,29 @@ static struct connection *held[MAX_DESCRIPTORS];
 
 static int parking = -1;
 static int64_t current_round;
+
+/* The last time at which the acknowledgements were read. */
+static int64_t received_at;
+
+/* The time at which a signal has arrived that mfsmaster has not seen yet, or 0. */
+static int64_t signal_at;
+
+/*
+ * Reads the acknowledgements if the main loop has not done so for a while. During a long operation, such as a snapshot,
+ * mfsmaster keeps writing to its connections without returning to that loop (main.c, main_keep_alive).
+ */
+void main_loop_catch_up(void) {
+    int64_t now = clock_nanos(CLOCK_BOOTTIME);
+    if (now - received_at >= LOOP_INTERVAL) {
+        struct pollfd own[AGENT_DESCRIPTORS];
+        nfds_t count = agent_list_descriptors(own);
+        if (system_poll(own, count, 0) > 0) {
+            agent_receive(own, count);
+        }
+        received_at = now;
+        REPORT(status->polled_at, now);
+    }
+}
 
 /* Must precede the closing of the descriptor, because a forked child may keep the socket open (epoll(7)). */
 void main_loop_unpark(struct connection *connection) {
@@ -100,7 +129,14 @@ static int report_held(struct pollfd *set, nfds_t held_count) {
     return ready;
 }
 
-/* Like poll, but may return 0 before the timeout. mfsmaster then only checks its timers. */
+/*
+ * Like poll, but may return 0 before the timeout. mfsmaster then only checks its timers.
+ *
+ * The first descriptor is the pipe of mfsmaster's signal handlers. A signal can make mfsmaster close its connections
+ * and discard their output, as it does at a reload of changed exports (matoclserv.c, matoclserv_reload_sessions).
+ * Clients would then repeat requests that have been executed. So from the arrival of a signal, no further requests are
+ * reported, and the signal is reported only when the replies to the earlier ones have been sent.
+ */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     struct clearance clearance = agent_clearance();
     nfds_t polled_count = 0, held_count = 0;
@@ -119,6 +155,9 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
                 events &= ~POLLOUT; /* The socket is writable, so the kernel would not wait at all. */
                 held[held_count++] = connection;
             }
+            if (signal_at != 0 && connection->role == CLIENT) {
+                events &= ~POLLIN;
+            }
             if (update_parking(connection, events, clearance.now)) {
                 continue;
             }
@@ -127,8 +166,14 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
         polled[polled_count++] = (struct pollfd) {set[i].fd, (short) events, 0};
     }
     agent_flush_events();
-    REPORT(status->held_since, oldest_hold(held_count));
+    const int64_t held_since = oldest_hold(held_count);
+    REPORT(status->held_since, held_since);
     REPORT(status->polled_at, clearance.now);
+
+    struct pollfd *signals = polled_count > 0 && positions[0] == 0 ? &polled[0] : &(struct pollfd) {0};
+    if (signal_at != 0 && held_since != 0 && clearance.now - signal_at < MAX_SIGNAL_DELAY) {
+        signals->fd = -1;
+    }
 
     if (can_resume_any(held_count, &clearance, false)) {
         timeout_millis = 0;
@@ -144,6 +189,12 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     agent_receive(own + 1, agent_count);
 
     clearance = agent_clearance();
+    received_at = clearance.now;
+    if (signals->revents != 0 && signal_at == 0) {
+        signal_at = clearance.now;
+        return 0; /* The events remain pending. */
+    }
+    signal_at = signals->fd < 0 ? signal_at : 0;
     int ready = own[0].revents != 0 ? wake_parked(set, clearance.now) : 0;
     for (nfds_t i = 0; i < polled_count; i++) {
         if (polled[i].revents != 0) {

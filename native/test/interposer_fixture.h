@@ -36,6 +36,7 @@ static int read_test_clock(clockid_t clock __attribute__((unused)), struct times
 static struct peer {
     int fd, remote;
     short revents;             /* as of the last turn */
+    int error;                 /* of a write, other than EAGAIN */
     size_t space;              /* the number of bytes that the socket still accepts */
     size_t unread;             /* the number of bytes that are on their way to the other end */
     size_t written;            /* the offset up to which mfsmaster's writes have succeeded */
@@ -126,7 +127,8 @@ static void write_output(struct peer *peer) {
             }
         }
         ssize_t length = count == 0 ? -1 : writev(peer->fd, parts, count);
-        CHECK(count == 0 || length > 0 || (length < 0 && errno == EAGAIN));
+        CHECK(count == 0 || length > 0 || (length < 0 && (errno == EAGAIN || errno == ETIMEDOUT)));
+        peer->error = count > 0 && length < 0 && errno != EAGAIN ? errno : 0;
         if (length < 0 || (peer->written += (size_t) length) < offset) {
             return;
         }
@@ -252,8 +254,8 @@ static size_t receive_all(struct peer *peer, uint8_t *bytes) {
 static const struct kind {
     const char *name;
     uint32_t type, payload;
-} KINDS[] = {{"nop", 0, 0}, {"client_nop", 0, 4}, {"list_reply", 104, 1}, {"create", 110, 12}, {"delete", 120, 12},
-    {"deleted", 121, 9}, {"duplicate", 130, 24}, {"set_version", 140, 16}, {"duptrunc", 170, 28},
+} KINDS[] = {{"nop", 0, 0}, {"client_nop", 0, 4}, {"list_reply", 104, 1}, {"master_ack", 104, 17}, {"create", 110, 12},
+    {"delete", 120, 12}, {"deleted", 121, 9}, {"duplicate", 130, 24}, {"set_version", 140, 16}, {"duptrunc", 170, 28},
     {"registered", 401, 12}, {"reply", 403, 12}, {"large", 403, 200003}};
 
 static void encode(uint8_t *bytes, uint64_t value, int length) {

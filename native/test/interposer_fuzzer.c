@@ -11,7 +11,6 @@
 #include "interposer_fixture.h"
 
 #define MAX_OPERATIONS 200
-#define MATOCS_MASTER_ACK 104
 
 /* All higher values also run a turn of the main loop. */
 enum operation {
@@ -41,7 +40,7 @@ struct message {
 
 /* What the peers may see, computed independently of the interposer. */
 static struct model {
-    int64_t end, acked[2], awaited, limit, released, deletions, reported, recorded;
+    int64_t end, acked[2], awaited, limit, released, deletions, reported, recorded, waited;
     int missing; /* the number of messages that have not arrived */
     bool voided[2], locked, has_lease;
     struct stream {
@@ -200,7 +199,10 @@ static void perform(int operation, int argument) {
         set_lease(argument >= 64);
         break;
     case WAIT:
-        test_time += argument * 10 * MILLISECOND;
+        if (model.waited + argument * 10 * MILLISECOND < MAX_HOLD) { /* A longer hold would end the connection. */
+            model.waited += argument * 10 * MILLISECOND;
+            test_time += argument * 10 * MILLISECOND;
+        }
         break;
     case SPACE:
         peers[which].space = rest >= 64 ? UNLIMITED : (size_t) rest;
@@ -255,6 +257,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     attach();
     accept_peer(CLIENT);
     accept_peer(CHUNKSERVER);
+    connection_find(peers[1].fd)->registered = true;
     for (size_t i = 0; i < length / 2 && i < MAX_OPERATIONS; i++) {
         perform(input[2 * i], input[2 * i + 1]);
     }

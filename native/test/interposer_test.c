@@ -288,7 +288,7 @@ static void mfsmaster_cannot_change_the_control_page_or_resize_a_page(void) {
     }
 }
 
-/* Keep-alives and short writes */
+/* Long waits */
 
 static void client_gets_keep_alives_only_after_its_registration(void) {
     int64_t version = log_entry();
@@ -311,29 +311,79 @@ static void client_gets_keep_alives_only_after_its_registration(void) {
     CHECK(got(client, "client_nop"));
 }
 
-static void chunkserver_gets_keep_alives_even_outside_the_main_loop(void) {
+static void chunkserver_gets_keep_alives_only_after_it_is_accepted(void) {
+    offer(server, "master_ack:300000000000000"); /* the challenge for a password */
+    int64_t version = log_entry();
+    offer(server, "master_ack");
+    pass_time(2 * SECOND);
+    ack(0, version);
     log_entry();
     offer(server, "set_version:1");
     pass_time(SECOND);
-    test_time += SECOND;
-    write_output(server);
-    CHECK(got(server, "nop nop"));
+    CHECK(got(server, "master_ack:300000000000000 master_ack nop"));
 }
 
-static void only_chunkserver_gets_keep_alives_after_ninety_seconds(void) {
+static void keep_alives_and_releases_continue_during_a_long_operation(void) {
     offer(client, "registered");
-    log_entry();
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    test_time += SECOND;
+    write_output(client);
+    CHECK(got(client, "registered client_nop"));
+    send_signed_ack(0, version, standby_keys[0]);
+    test_time += LOOP_INTERVAL;
+    write_output(client);
+    CHECK(got(client, "reply:1") && agent.status->polled_at == test_time);
+}
+
+static void output_that_was_held_for_too_long_is_never_sent(void) {
+    int64_t version = log_entry();
     offer(client, "reply:1");
     offer(server, "set_version:1");
-    pass_time(89 * SECOND);
-    CHECK(got(client, "registered client_nop") && got(server, "nop"));
-    log_entry();
-    offer(client, "reply:2");
-    pass_time(SECOND);
-    CHECK(got(client, "") && got(server, "nop"));
+    pass_time(MAX_HOLD - 1);
+    CHECK(client->error == 0 && server->error == 0);
+    test_time++;
+    ack(0, version);
+    CHECK(client->error == ETIMEDOUT && server->error == ETIMEDOUT && got(client, "") && got(server, ""));
 }
 
+/* Signals. The first descriptor of the fixture's main loop is a listener, which a connection makes readable. */
+
+static void raise_signal(void) {
+    connect_to(socket(AF_INET, SOCK_STREAM, 0), port_of(listeners[CLIENT]));
+    await_input(listeners[CLIENT]);
+}
+
+static void signal_and_new_requests_wait_until_the_held_replies_are_sent(void) {
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    CHECK(write(client->remote, "x", 1) == 1);
+    await_input(client->fd);
+    raise_signal();
+    CHECK(turn() == 0 && turn() == 0);
+    ack(0, version);
+    CHECK(got(client, "reply:1") && client->revents == POLLOUT);
+    CHECK(turn() == 1 && client->revents == 0); /* the signal alone */
+    CHECK(accept(listeners[CLIENT], (struct sockaddr *) NULL, NULL) >= 0);
+    CHECK(turn() == 1 && client->revents == POLLIN);
+}
+
+static void signal_waits_for_at_most_a_second(void) {
+    log_entry();
+    offer(client, "reply:1");
+    raise_signal();
+    CHECK(turn() == 0);
+    test_time += MAX_SIGNAL_DELAY - 1;
+    CHECK(turn() == 0);
+    test_time++;
+    CHECK(turn() == 2 && got(client, ""));
+}
+
+/* Short writes */
+
 static void own_messages_never_split_a_message_and_are_never_split(void) {
+    offer(server, "master_ack");
+    CHECK(got(server, "master_ack"));
     for (size_t space = 1; space < DELETION_BYTES; space++) {
         offer(server, "delete:1");
         server->space = space;
@@ -432,12 +482,13 @@ static void command_for_the_same_chunk_waits_for_the_deletion(void) {
 }
 
 static void full_table_of_deletions_blocks_the_connection(void) {
+    offer(server, "master_ack");
     for (int i = 0; i <= MAX_DELETIONS; i++) {
         offer(server, "delete:1");
     }
     offer(server, "create:2");
     pass_time(SECOND);
-    CHECK(got(server, "nop"));
+    CHECK(got(server, "master_ack nop"));
     release_deletions(1);
     CHECK(got(server, "delete:1 create:2"));
 }
@@ -659,8 +710,11 @@ int main(void) {
     RUN(closing_the_agent_ends_the_lease_at_once);
     RUN(mfsmaster_cannot_change_the_control_page_or_resize_a_page);
     RUN(client_gets_keep_alives_only_after_its_registration);
-    RUN(chunkserver_gets_keep_alives_even_outside_the_main_loop);
-    RUN(only_chunkserver_gets_keep_alives_after_ninety_seconds);
+    RUN(chunkserver_gets_keep_alives_only_after_it_is_accepted);
+    RUN(keep_alives_and_releases_continue_during_a_long_operation);
+    RUN(output_that_was_held_for_too_long_is_never_sent);
+    RUN(signal_and_new_requests_wait_until_the_held_replies_are_sent);
+    RUN(signal_waits_for_at_most_a_second);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
     RUN(tiny_socket_buffer_does_not_corrupt_the_stream);
