@@ -13,6 +13,7 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 
@@ -159,6 +160,14 @@ final class FakeVirtualIp implements VirtualIp {
     public void blockClientsUntilTakeover(List<ClientConnection> orphaned) {
         throw new UnsupportedOperationException();
     }
+
+    @Override
+    public List<TcpConnections.Connection> chunkserverConnections() {
+        return List.of();
+    }
+
+    @Override
+    public void reset(List<TcpConnections.Connection> connections) {}
 
     @Override
     public void unblockClients() throws IOException {

@@ -28,8 +28,8 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  *
  * <p>However, a chunkserver that is asked for a chunk which it lacks reports this to its master, which then forgets the
  * copy (hddspacemgr.c, hdd_chunk_get; 3.0.117 and 4.59.2). The caller therefore requests each such chunk from its
- * chunkserver until several replies in a row agree. If it cannot connect to a chunkserver, it resets that chunkserver's
- * connection to the master, so that the chunkserver registers again.
+ * chunkserver until several replies in a row agree. {@link SecondRegistration} handles the deletions about
+ * which the caller cannot ask.
  */
 public final class DeletionCheck {
     /**
@@ -45,22 +45,14 @@ public final class DeletionCheck {
     /** After this time, an absent chunkserver is assumed to have finished its deletions. */
     static final long ABSENCE_TIMEOUT = Duration.ofMinutes(10).toNanos();
 
-    /**
-     * The time between the resets of two chunkservers' connections. It lets one return before the next is disconnected;
-     * MASTER_RECONNECTION_DELAY is 5 s by default.
-     */
-    static final long RECONNECTION_INTERVAL = Duration.ofSeconds(10).toNanos();
-
     private static final Duration MIN_TIMEOUT = Duration.ofMinutes(1);
 
     private final long timeout;
+    private final long startedAt;
     private final Map<Copy, Replies> replies = new HashMap<>();
     private final Map<Deletion, Long> knownSince = new HashMap<>();
     private final Map<String, List<Chunkserver>> serversBySource = new HashMap<>();
     private final Set<String> answered = new HashSet<>();
-    private final Set<String> reconnected = new HashSet<>();
-    private long reconnectAt;
-    private boolean jobsStarted;
     private List<Chunkserver> servers = List.of();
     private Set<String> sources = Set.of();
     private OptionalLong registeredAt = OptionalLong.empty();
@@ -79,7 +71,7 @@ public final class DeletionCheck {
      */
     public DeletionCheck(Duration timeout, long now) {
         this.timeout = Math.max(timeout.toNanos(), MIN_TIMEOUT.toNanos());
-        this.reconnectAt = now + this.timeout;
+        this.startedAt = now;
     }
 
     /**
@@ -112,6 +104,9 @@ public final class DeletionCheck {
      * address than the one from which it connects (CSSERV_LISTEN_HOST, REMAP_BITS), and a host can have several.
      */
     private List<Chunkserver> receivers(Deletion deletion) {
+        if (deletion.isUnrecorded()) {
+            return List.of(); // SecondRegistration has handled it when the registration finishes.
+        }
         return serversBySource.computeIfAbsent(
                 deletion.address(),
                 source -> servers.stream().noneMatch(server -> server.address().equals(source))
@@ -218,18 +213,8 @@ public final class DeletionCheck {
      * @param collected whether the other nodes have reported the deletions that they have recorded
      */
     public Optional<String> blocker(boolean collected, Collection<Deletion> inherited, long now) {
-        // After one timeout, the wait ends unless a chunkserver's connection has yet to be reset. After a second
-        // timeout, it ends in any case, because a caller that cannot list the chunkservers never resets one.
-        boolean timedOut =
-                now - reconnectAt >= 0 && unreachableSource(inherited).isEmpty();
-        boolean verified = collected && inherited.isEmpty() && reconnected.isEmpty();
-        if (timedOut || now - reconnectAt >= timeout || verified) {
-            jobsStarted = true;
+        if (now - startedAt >= timeout || (collected && inherited.isEmpty())) {
             return Optional.empty();
-        }
-        if (!reconnected.isEmpty()) {
-            return Optional.of(
-                    "chunkservers to register again, because they did not answer queries about deleted chunks");
         }
         return Optional.of(
                 collected
@@ -238,34 +223,19 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns a source address whose connections to the master the caller must reset now, if there is one.
-     *
-     * <p>The chunkserver at that address is connected to the master, but has not answered any request of the caller
-     * within the timeout, usually because of a firewall. Its deletions have finished by now, so it will not list a
-     * deleted copy when it registers again.
-     *
-     * <p>Each address is returned at most once. None is returned after the master has started its own deletions,
-     * because a reset would interrupt those too.
+     * Returns the deletions that requests have not been able to verify so far. Either their chunks are unknown, or
+     * their chunkserver has not answered any request, usually because of a firewall.
      */
-    public Optional<String> nextToReconnect(Collection<Deletion> inherited, long now) {
-        if (!listIsComplete || jobsStarted || now - reconnectAt < 0) {
-            return Optional.empty();
-        }
-        Optional<String> source = unreachableSource(inherited);
-        if (source.isPresent()) {
-            reconnected.add(source.get());
-            reconnectAt = now + RECONNECTION_INTERVAL;
-        }
-        return source;
-    }
-
-    private Optional<String> unreachableSource(Collection<Deletion> inherited) {
+    public List<Deletion> unverifiable(Collection<Deletion> inherited) {
         return inherited.stream()
-                .filter(deletion -> sources.contains(deletion.address()) && !reconnected.contains(deletion.address()))
-                .filter(deletion -> unverified(deletion).stream()
-                        .anyMatch(server -> server.connected() && !answered.contains(server.endpoint())))
-                .map(Deletion::address)
-                .findFirst();
+                .filter(deletion -> {
+                    List<String> connected = receivers(deletion).stream()
+                            .filter(Chunkserver::connected)
+                            .map(Chunkserver::endpoint)
+                            .toList();
+                    return connected.isEmpty() || !answered.containsAll(connected);
+                })
+                .toList();
     }
 
     /**

@@ -145,30 +145,24 @@ class DeletionCheckTest {
     }
 
     @Test
-    void chunkserversThatCannotBeAskedReconnectInTurnBeforeChunkJobsStart() {
-        List<Deletion> onBoth = List.of(ON_FIRST.getFirst(), new Deletion(0x0a00_0002_8000L, CHUNK));
-        long second = MINUTE + DeletionCheck.RECONNECTION_INTERVAL;
+    void deletionIsUnverifiableUntilItsChunkserverHasAnswered() {
+        assertThat(check.unverifiable(ON_FIRST)).isEqualTo(ON_FIRST);
         registered(FIRST, SECOND);
-        assertThat(check.nextToReconnect(onBoth, MINUTE - 1)).isEmpty();
+        assertThat(check.unverifiable(ON_FIRST)).isEqualTo(ON_FIRST);
 
-        assertThat(check.blocker(true, onBoth, MINUTE)).isPresent();
-        assertThat(check.nextToReconnect(onBoth, MINUTE)).contains("10.0.0.1");
-        assertThat(check.nextToReconnect(onBoth, second - 1)).isEmpty();
-        assertThat(check.blocker(true, onBoth, second)).isPresent();
-        assertThat(check.nextToReconnect(onBoth, second)).contains("10.0.0.2");
-
-        assertThat(check.blocker(true, onBoth, second + DeletionCheck.RECONNECTION_INTERVAL))
-                .isEmpty();
+        reply(UNKNOWN);
+        assertThat(check.unverifiable(ON_FIRST)).isEmpty();
     }
 
     @Test
-    void chunkserverIsNotDisconnectedIfItAnswersOrChunkJobsHaveStarted() {
-        registered(FIRST, SECOND);
-        reply(UNKNOWN);
-        assertThat(check.nextToReconnect(ON_FIRST, MINUTE)).isEmpty();
-        assertThat(check.blocker(true, ON_FIRST, MINUTE)).isEmpty();
+    void unrecordedDeletionsAreNeverRequestedAndEndWithTheRegistration() {
+        List<Deletion> unrecorded = List.of(Deletion.unrecorded(CHUNK));
+        check.observe(new ChunkserverList(List.of(FIRST)), Set.of("10.0.0.1"), now);
+        assertThat(check.unverifiable(unrecorded)).isEqualTo(unrecorded);
+        assertThat(check.due(unrecorded, now)).isEmpty();
+        assertThat(check.verified(unrecorded, now)).isEmpty();
 
-        assertThat(check.nextToReconnect(List.of(new Deletion(0x0a00_0002_8000L, CHUNK)), 2 * MINUTE))
-                .isEmpty();
+        registered(FIRST);
+        assertThat(check.verified(unrecorded, now)).isEqualTo(unrecorded);
     }
 }

@@ -38,7 +38,7 @@ final class RegistrationTest {
                         servers.charAt(i) == '+'))
                 .toList();
         registration.observe(
-                new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, 0, registering), nanos(millis));
+                new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, 0, registering, false), nanos(millis));
         return registration.progress(nanos(millis));
     }
 

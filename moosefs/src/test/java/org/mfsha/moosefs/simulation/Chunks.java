@@ -329,6 +329,6 @@ final class Chunks {
                 registered += Math.min(goal, validCopies(chunk.getKey()).size());
             }
         }
-        return new ChunkProgress(registered, expected, 0, 0, isRegistering());
+        return new ChunkProgress(registered, expected, 0, 0, isRegistering(), false);
     }
 }

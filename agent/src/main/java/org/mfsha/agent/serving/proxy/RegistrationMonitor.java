@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
@@ -35,7 +34,7 @@ final class RegistrationMonitor {
 
     private final VirtualIp virtualIp;
     private final Registration.Expectation expectation;
-    private final Supplier<Optional<String>> blocker;
+    private final DeletionVerifier verifier;
     private final Recovery.Reconfiguration replication;
     private final CountDownLatch closed;
     private volatile Registration.Progress progress = Registration.Progress.NONE;
@@ -49,18 +48,18 @@ final class RegistrationMonitor {
     /**
      * Creates the monitor; {@link #run} starts it.
      *
-     * @param blocker returns what replication must still wait for after the registration
+     * @param verifier can prolong the registration, and can delay replication after it
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
             VirtualIp virtualIp,
             Registration.Expectation expectation,
-            Supplier<Optional<String>> blocker,
+            DeletionVerifier verifier,
             Recovery.Reconfiguration replication,
             CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.expectation = expectation;
-        this.blocker = blocker;
+        this.verifier = verifier;
         this.replication = replication;
         this.closed = closed;
     }
@@ -97,9 +96,11 @@ final class RegistrationMonitor {
             do {
                 if (duration.isEmpty()) {
                     sample(registration);
+                    verifier.repeatIfNecessary(registration);
                 }
                 progress = registration.progress(BootClock.nanos());
-                Optional<String> blocked = progress.finished() && !replicating ? blocker.get() : Optional.empty();
+                Optional<String> blocked =
+                        progress.finished() && !replicating ? verifier.blockerAfterRegistration() : Optional.empty();
                 waitingFor = Optional.of(blocked.orElse(registration.waitingFor(BootClock.nanos())));
                 masterVersion.ifPresent(version -> pacing.onProgress(version, progress));
                 if (progress.finished() && duration.isEmpty()) {

@@ -13,6 +13,7 @@ import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.Listeners;
+import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -170,6 +171,17 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      * @param orphaned the connections of the killed mfsmaster; the next announcement resets them
      */
     void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException;
+
+    /** Lists the connections to the chunkserver port at all virtual IPs, including those from this host. */
+    List<TcpConnections.Connection> chunkserverConnections() throws IOException;
+
+    /**
+     * Resets connections to mfsmaster, so that both ends notice it at once although the firewall suppresses closes.
+     *
+     * @throws IOException if the firewall or the kernel's reset failed. If only one did, the connections still end
+     *     after MooseFS's timeout
+     */
+    void reset(List<TcpConnections.Connection> connections) throws IOException;
 
     /** Unblocks the clients after a switchover was cancelled or the new mfsmaster has started to listen. */
     void unblockClients() throws IOException;
