@@ -1,7 +1,7 @@
 package org.mfsha.lab.bench;
 
-import java.nio.file.Files;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -89,7 +89,10 @@ final class RecoverySeries implements AutoCloseable {
             if (activity != Trial.Activity.OPEN_LOOP) {
                 yieldCpus(system.lab());
             }
-            Path noPacing = system.lab().host(system.lab().otherCandidate(leader)).var("mfsha").resolve("no-pacing");
+            Path noPacing = system.lab()
+                    .host(system.lab().otherCandidate(leader))
+                    .var("mfsha")
+                    .resolve("no-pacing");
             if (!paced) {
                 Files.createFile(noPacing);
             }

@@ -1,12 +1,12 @@
 package org.mfsha.agent.serving.proxy;
 
-import java.nio.file.Files;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -137,7 +137,9 @@ public final class Recovery implements AutoCloseable {
         this.deletions = deletions;
         // The benchmarks create this file for their comparison with an unpaced registration.
         boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
-        this.pacing = new Pacing(paced ? interposer::startRegistrationTurn : _ -> {}, predecessor.chunkservers().size());
+        this.pacing = new Pacing(
+                paced ? interposer::startRegistrationTurn : _ -> {},
+                predecessor.chunkservers().size());
         this.formerClients = predecessor.clients();
         this.awaitedChunkservers = predecessor.chunkservers().stream()
                 .filter(connection -> !predecessor
