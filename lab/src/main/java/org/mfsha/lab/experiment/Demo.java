@@ -163,7 +163,7 @@ public final class Demo extends Experiment {
         Map<String, String> agents = describeAgentUsage(footprintBefore, Footprint.of(lab));
         VerificationOutcome verification = workload.verifyIgnoringHangs(TIMEOUT);
         RecoveryWait.awaitAgent(lab, TIMEOUT);
-        // Replication is asynchronous only if the kernel has no packet queues, or if the standby has fallen behind.
+        // Replication is asynchronous only if the interposer is inactive, or if the standby has fallen behind.
         boolean mayLose = step.equals(STEPS.getFirst())
                 && lab.takeoverSince(topology.epoch())
                         .filter(takeover -> !takeover.hasAllAcked())

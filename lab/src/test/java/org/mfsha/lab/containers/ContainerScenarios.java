@@ -14,7 +14,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -27,12 +26,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Signals;
 
 /** The tests that apply to every container engine. They share one cluster, and each leaves it in its steady state. */
@@ -122,48 +120,19 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"mfsha-guard", "java"})
-    void resumedMasterCannotReplyWithSynchronousReplication(String resumedSecond) throws Exception {
+    @CsvSource({"on, mfsha-guard", "on, java", "off, mfsha-guard"})
+    void resumedMasterCannotReply(String mode, String resumedSecond) throws Exception {
         String name = TestLabs.uniqueName();
-        AgentStatus leader = cluster.awaitSteadyState();
-
-        try (AutoCloseable _ = delayGuardStarts(leader.node())) {
-            resumeMasterFirst(
-                    leader,
-                    name,
-                    resumedSecond,
-                    chmod -> assertThatThrownBy(() -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
-                            .isInstanceOf(TimeoutException.class));
-        }
-
-        assertThat(Files.getPosixFilePermissions(cluster.mount(1).resolve(name)))
-                .isEqualTo(NEW_MODE);
-    }
-
-    /** Demonstrates the documented limitation, and that the previous test can fail. */
-    @Test
-    void resumedMasterAcknowledgesLostChangeWithoutSynchronousReplication() throws Exception {
-        String name = TestLabs.uniqueName();
-        setSynchronous("off");
+        setSynchronous(mode);
         try {
-            AgentStatus leader = cluster.awaitLeader(false);
-            assertThat(cluster.doctor(leader.node()).output()).contains("[container-not-synchronous]");
-
             resumeMasterFirst(
-                    leader, name, "mfsha-guard", chmod -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+                    mode.equals("on") ? cluster.awaitSteadyState() : cluster.awaitLeader(false), name, resumedSecond);
 
             assertThat(Files.getPosixFilePermissions(cluster.mount(1).resolve(name)))
-                    .isNotEqualTo(NEW_MODE);
-            long epoch = cluster.awaitLeader(false).epoch();
-            assertThat(cluster.exec(leader.node(), "mfsha history --lost " + epoch))
-                    .contains(name);
+                    .isEqualTo(NEW_MODE);
         } finally {
             setSynchronous("on");
         }
-    }
-
-    private interface RequestCheck {
-        void accept(Future<?> request) throws Exception;
     }
 
     /**
@@ -172,10 +141,8 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
      * acknowledged. It is a change of the mode through an open descriptor, because that takes a single request.
      *
      * @param resumedSecond the process that resumes after mfsmaster, and must fence it without the third
-     * @param check runs while only mfsmaster has resumed
      */
-    private void resumeMasterFirst(AgentStatus leader, String name, String resumedSecond, RequestCheck check)
-            throws Exception {
+    private void resumeMasterFirst(AgentStatus leader, String name, String resumedSecond) throws Exception {
         String node = leader.node();
         String client = cluster.clientPid(2);
         Path path = Files.createDirectory(cluster.mount(2).resolve(name));
@@ -198,42 +165,20 @@ abstract class ContainerScenarios<C extends ContainerCluster> {
                 } finally {
                     cluster.unpause(node);
                 }
-                check.accept(chmod);
-                Path queues = engine.file("/proc/" + cluster.initPid(node) + "/net/netfilter/nfnetlink_queue");
+                assertThatThrownBy(() -> chmod.get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                        .as("the request while only mfsmaster has resumed")
+                        .isInstanceOf(TimeoutException.class);
                 Signals.CONT.send(second);
-                Await.until("the virtual IP to leave " + node, TIMEOUT, () -> {
-                    boolean queued = !Files.readString(queues).isEmpty();
-                    boolean removed = virtualIpOn(node).isEmpty();
-                    assertThat(removed || queued || leader.synchronous().isEmpty())
-                            .as("the reply queue exists until the virtual IP is removed")
-                            .isTrue();
-                    return removed;
-                });
+                Await.until(
+                        "the virtual IP to leave " + node,
+                        TIMEOUT,
+                        () -> virtualIpOn(node).isEmpty());
             } finally {
                 Signals.CONT.send(supervisors);
                 cluster.ip(client, "neighbour delete " + cluster.virtualIp() + " dev eth0");
             }
             chmod.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
-    }
-
-    /**
-     * Delays the node's new guards until the result is closed. An agent that has killed an unresponsive guard starts
-     * another to remove the virtual IP. Until then, the kernel can retransmit the replies in the sockets of the killed
-     * mfsmaster.
-     */
-    private AutoCloseable delayGuardStarts(String node) throws IOException, InterruptedException {
-        long guard = cluster.pids(node, "mfsha-guard").getFirst();
-        String program = HostProcess.read(guard).orElseThrow().arguments().getFirst();
-        String replace = "sh -ec 'cat $1 >$0.new; chmod 755 $0.new; mv $0.new $0' " + program;
-        Files.writeString(engine.file("/run/slow-guard"), """
-                #!/bin/bash
-                sleep 2
-                exec -a "$0" /root/mfsha-guard "$@"
-                """);
-        cluster.exec(node, "cp --remove-destination " + program + " /root/");
-        cluster.exec(node, replace + " - </run/slow-guard");
-        return () -> cluster.exec(node, replace + " /root/mfsha-guard");
     }
 
     private void setSynchronous(String mode) throws IOException, InterruptedException {

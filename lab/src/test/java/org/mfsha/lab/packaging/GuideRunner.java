@@ -37,7 +37,7 @@ final class GuideRunner {
 
     /** The journal cannot assign the message of a process that has already exited to a unit, so none is selected. */
     private static final String LIST_NEW_ERRORS = """
-            journalctl --quiet --cursor-file=/root/cursor -t mfsha -t mfsmaster -t mfsha-validation \
+            journalctl --quiet --cursor-file=/root/cursor -t mfsha -t mfsmaster -t mfsha-validation -t mfsha-self-test \
                 | grep -E ' ERROR |\\[error]|Exception'
             true
             """;
