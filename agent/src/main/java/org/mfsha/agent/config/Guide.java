@@ -2,7 +2,6 @@ package org.mfsha.agent.config;
 
 /** The installed guides to which messages refer the operator. */
 public enum Guide {
-    CONTAINERS("containers"),
     OPERATIONS("operations"),
     PROXMOX("proxmox"),
     SECOND_SITE("second-site"),

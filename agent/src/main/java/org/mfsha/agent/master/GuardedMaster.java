@@ -121,6 +121,14 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer;
     }
 
+    /** Returns a message for the operator if the interposer is inactive. */
+    public Optional<String> interposerProblem() {
+        return interposer
+                .problem()
+                .map(reason -> "the interposer is inactive, so mfsmaster's replies cannot be held: " + reason
+                        + ", and restart the agent");
+    }
+
     /** Waits until mfsmaster has been started and returns its process id. */
     public long awaitPid(Duration timeout) throws IOException, InterruptedException {
         return await(pid, timeout, "could not start mfsmaster");

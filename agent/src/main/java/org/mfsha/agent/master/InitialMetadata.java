@@ -15,7 +15,7 @@ import org.mfsha.moosefs.files.DurableFile.Content;
  * MooseFS package ships ({@code metadata.mfs.empty}) and on the first changelog entry that a new mfsmaster would write.
  */
 final class InitialMetadata {
-    private static final String NEW_INSTALLATION = "MFSM NEW";
+    static final String NEW_INSTALLATION = "MFSM NEW";
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private InitialMetadata() {}

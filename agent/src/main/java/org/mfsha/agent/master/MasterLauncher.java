@@ -80,6 +80,7 @@ public final class MasterLauncher {
     private final MasterProgram program;
     private final ConfigStore configStore;
     private final ConfigValidator validator;
+    private final InterposerVerdict interposerVerdict;
     private final Charts charts;
     private final AtomicLong revision = new AtomicLong();
 
@@ -102,6 +103,9 @@ public final class MasterLauncher {
         /** Starts a guard with the given command line, whose mfsmaster loads the interposer. */
         Process startGuard(List<String> command, Interposer interposer) throws IOException;
 
+        /** Runs the self-test of the interposer; see {@link InterposerProbe#run}. */
+        Optional<InterposerProbe.Failure> run(InterposerProbe probe) throws IOException, InterruptedException;
+
         /** Creates a gate for a changelog file; see {@link PipeGate#open}. */
         Gate openGate(Path directory, ChangelogFile changelog, long checkpointVersion) throws IOException;
 
@@ -113,6 +117,12 @@ public final class MasterLauncher {
                     ProcessBuilder builder = MasterProgram.processBuilder(command);
                     interposer.addTo(builder.environment());
                     return builder.start();
+                }
+
+                @Override
+                public Optional<InterposerProbe.Failure> run(InterposerProbe probe)
+                        throws IOException, InterruptedException {
+                    return probe.run();
                 }
 
                 @Override
@@ -147,6 +157,15 @@ public final class MasterLauncher {
         this.charts = new Charts(config.local().dataPath());
         this.validator =
                 new ConfigValidator(config.master().program(), configStore, runDirectory.resolve("validation"));
+        this.interposerVerdict = new InterposerVerdict(
+                program,
+                () -> kernel.run(
+                        new InterposerProbe(config.master().program(), user(), runDirectory.resolve("self-test"))));
+    }
+
+    /** Returns the result of the interposer's self-test, which {@link #launchStandby} runs for each new program. */
+    public InterposerVerdict interposerVerdict() {
+        return interposerVerdict;
     }
 
     /** Returns the store for the MooseFS configuration that is in effect on this node. */
@@ -243,7 +262,7 @@ public final class MasterLauncher {
      *
      * @param replicaDir must belong to mfsmaster's user
      */
-    public GuardedMaster launchStandby(Path replicaDir) throws IOException {
+    public GuardedMaster launchStandby(Path replicaDir) throws IOException, InterruptedException {
         files.deleteStaleFiles(requireNonNull(replicaDir.toAbsolutePath().getParent()));
         Path cfg = files.configuration(replicaDir);
         revisionsRead.keySet().removeIf(Files::notExists);
@@ -285,7 +304,12 @@ public final class MasterLauncher {
         }
     }
 
-    private Interposer openInterposer(Path replicaDir) {
+    private Interposer openInterposer(Path replicaDir) throws IOException, InterruptedException {
+        Optional<InterposerProbe.Failure> failure = interposerVerdict.failure();
+        if (failure.isPresent()) {
+            return Interposer.inactive(
+                    failure.get().cause() + "; " + failure.get().remedy());
+        }
         MasterPorts ports = config.master().ports();
         try {
             return Interposer.open(files.socket(replicaDir), ports.metaloggers(), ports.chunkservers());

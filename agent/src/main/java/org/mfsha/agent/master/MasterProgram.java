@@ -19,7 +19,7 @@ public final class MasterProgram {
     private String cachedVersion = "";
 
     /** The file attributes that change when a package is installed. */
-    private record BinaryStamp(Object key, FileTime modified, long bytes) {
+    record BinaryStamp(Object key, FileTime modified, long bytes) {
         static BinaryStamp of(Path path) throws IOException {
             BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
             return new BinaryStamp(String.valueOf(file.fileKey()), file.lastModifiedTime(), file.size());
@@ -30,12 +30,16 @@ public final class MasterProgram {
         this.program = program;
     }
 
+    BinaryStamp stamp() throws IOException {
+        return BinaryStamp.of(program);
+    }
+
     /**
      * Returns the version of the currently installed binary, like {@link #version(Path)}. The result is cached until
      * the file changes.
      */
     public synchronized String version() throws IOException {
-        Optional<BinaryStamp> stamp = Optional.of(BinaryStamp.of(program));
+        Optional<BinaryStamp> stamp = Optional.of(stamp());
         if (!stamp.equals(cachedStamp)) {
             cachedVersion = version(program);
             cachedStamp = stamp;

@@ -151,7 +151,8 @@ public final class OfflineRestore {
         }
     }
 
-    private static void raiseOomScore(long pid) {
+    /** Makes a process the first one to be killed when memory runs out. */
+    static void raiseOomScore(long pid) {
         try {
             Files.writeString(Path.of("/proc/" + pid + "/oom_score_adj"), MAX_OOM_SCORE_ADJ);
         } catch (IOException e) {

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
@@ -56,6 +55,7 @@ import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.Step;
+import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
@@ -126,6 +126,7 @@ public final class ReplicaController
         this.readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
             Reason.TAKEOVER_FAILED.addTo(found, leader().blocker());
+            Reason.INTERPOSER_INACTIVE.addTo(found, strictModeBlocker());
             Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(shared));
             Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
             return found;
@@ -488,13 +489,34 @@ public final class ReplicaController
      */
     public List<Problem> problems() {
         ReplicaState state = shared.state;
-        return state.ifServing()
-                .map(ActiveMaster::problems)
-                .orElseGet(() -> state.ifHot().stream()
-                        .flatMap(standby -> Stream.concat(
-                                standby.problem().stream().map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem),
-                                swapProblem(standby).stream().map(ProblemId.STANDBY_SWAPPED::problem)))
-                        .toList());
+        List<Problem> problems = new ArrayList<>();
+        state.ifServing().map(ActiveMaster::problems).ifPresent(problems::addAll);
+        state.ifHot().ifPresent(standby -> {
+            standby.problem()
+                    .map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem)
+                    .ifPresent(problems::add);
+            swapProblem(standby).map(ProblemId.STANDBY_SWAPPED::problem).ifPresent(problems::add);
+            standby.master()
+                    .interposerProblem()
+                    .map(ProblemId.INTERPOSER_INACTIVE::problem)
+                    .ifPresent(problems::add);
+        });
+        launcher.interposerVerdict()
+                .problem()
+                .map(ProblemId.CHECK_FAILED::problem)
+                .ifPresent(problems::add);
+        return problems;
+    }
+
+    /** Returns why the standby could not keep the promise of strict mode as the leader. */
+    private Optional<String> strictModeBlocker() {
+        Optional<String> inactive = shared.state
+                .ifHot()
+                .flatMap(standby -> standby.master().interposer().problem());
+        return inactive.isPresent() && config.synchronous() == SynchronousStandbys.Mode.STRICT
+                ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
+                        + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")
+                : Optional.empty();
     }
 
     private static Optional<String> swapProblem(Standby standby) {

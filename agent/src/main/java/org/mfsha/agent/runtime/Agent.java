@@ -140,7 +140,8 @@ public final class Agent implements AutoCloseable {
                 new StepDown(members, network, peers, events, view),
                 failed);
 
-        this.readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
+        this.readiness = new ReadinessMonitor(
+                cluster, new SettingsSync(cluster, this::reconfigure, this::nodeProblems), disk::writeTime);
         boolean hasReplica = config.cluster().self().kind().hasReplica();
         Optional<Candidate> candidate = hasReplica
                 ? Optional.of(new Candidate(
@@ -191,7 +192,7 @@ public final class Agent implements AutoCloseable {
 
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
         this.status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
-        this.operations = new AgentOperations(config, cluster, node, status, readiness.settings()::reloaded);
+        this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters());
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
         members.setListener(this::membersChanged);
@@ -329,6 +330,10 @@ public final class Agent implements AutoCloseable {
         cluster.network().updatePeers();
         node.membersChanged(changed);
         web.reconfigure(changed);
+    }
+
+    private List<Problem> nodeProblems() {
+        return node.problems();
     }
 
     private List<Problem> localProblems() {

@@ -8,7 +8,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
 import org.mfsha.agent.admin.operations.FinishKeyRotationOperation;
@@ -25,6 +24,7 @@ import org.mfsha.agent.admin.operations.ResumeOperation;
 import org.mfsha.agent.admin.operations.SettingsOperation;
 import org.mfsha.agent.admin.operations.SwitchoverOperation;
 import org.mfsha.agent.admin.operations.VerifyOperation;
+import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
@@ -64,10 +64,9 @@ final class AgentOperations {
     /**
      * Creates the operations that this node executes itself.
      *
-     * @param reconfigure passes a reloaded configuration to all components
+     * @param settingsSync passes a reloaded configuration to all components
      */
-    AgentOperations(
-            Config config, Cluster cluster, LocalNode node, StatusCollector status, Consumer<Config> reconfigure) {
+    AgentOperations(Config config, Cluster cluster, LocalNode node, StatusCollector status, SettingsSync settingsSync) {
         this.self = new NodeId(config.cluster().self().name());
         this.externalElection = config.cluster().isExternal();
         this.cluster = cluster;
@@ -86,7 +85,7 @@ final class AgentOperations {
         this.failoverManager = new FailoverManagerOperations(
                 cluster.core(), node::pollVirtualIp, node::hasUnmanagedMaster, Duration.ofMillis(promotionMillis));
         this.reload =
-                new ReloadOperation(cluster.members()::config, cluster.network().keys(), reconfigure);
+                new ReloadOperation(cluster.members()::config, cluster.network().keys(), settingsSync);
         this.settings = new SettingsOperation(cluster.members()::config);
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
         var failover = new FailoverOperation(self, cluster.core(), node);

@@ -225,11 +225,6 @@ final class StatusCollector {
         List<Problem> all = new ArrayList<>();
         pauses.problem().ifPresent(all::add);
         all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
-        boolean noSynchronousStandby =
-                synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
-        if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(mode(leader(nodes)) == SynchronousStandbys.Mode.STRICT ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS);
-        }
         health.current().forEach((node, report) -> {
             if (!report.termination().isEmpty()) {
                 all.add(new Problem(ProblemId.MASTER_TERMINATED, node + ": " + report.termination()));
@@ -239,11 +234,22 @@ final class StatusCollector {
                     .forEach(found -> all.add(found.cause().problem(found.message())));
         });
         all.addAll(localProblems.get());
+        boolean noSynchronousStandby =
+                synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
+        if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
+            all.add(withoutSynchronousStandby(mode(leader(nodes)), all));
+        }
         if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
             pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));
         }
         all.sort(Comparator.comparing(problem -> problem.id().impact()));
         return all;
+    }
+
+    /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
+    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others) {
+        boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);
+        return mode == SynchronousStandbys.Mode.STRICT && holdsReplies ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS;
     }
 
     /**

@@ -402,14 +402,16 @@ public final class ActiveMaster implements AutoCloseable {
                         health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
                         connections.problems(),
                         sync.problem(BootClock.nanos()).stream().map(ProblemId.CLIENTS_BLOCKED::problem),
+                        master().interposerProblem().stream().map(ProblemId.INTERPOSER_INACTIVE::problem),
                         syncFailure().stream().map(ProblemId.SYNCHRONOUS_FAILED::problem))
                 .flatMap(problems -> problems)
                 .toList();
     }
 
     private Optional<String> syncFailure() {
-        return sync.needsAcks()
-                ? master().interposer().problem().map(reason -> "synchronous replication is not active: " + reason)
+        return sync.needsAcks() && master().interposer().problem().isPresent()
+                ? Optional.of("the leader replicates asynchronously, because its interposer is inactive: run `mfsha"
+                        + " switchover` to a node whose interposer is active")
                 : Optional.empty();
     }
 

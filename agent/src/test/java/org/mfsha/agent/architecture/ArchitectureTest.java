@@ -253,6 +253,7 @@ final class ArchitectureTest {
                         "PipeGate.createFiles",
                         // A child process writes its output to a file that no other user can replace.
                         "ConfigValidator.run",
+                        "EmptyMaster.start",
                         "OfflineRestore.run",
                         "SupportBundleCommand.log");
     }

@@ -149,9 +149,11 @@ final class CompatibilityTest {
 
     @Test
     void keepsProblemIds() throws IOException {
-        assertThat(ProblemId.values())
-                .extracting(ProblemId::label)
-                .containsAll(Files.readAllLines(release.resolve("problem-ids.txt")));
+        List<String> promised = new ArrayList<>(Files.readAllLines(release.resolve("problem-ids.txt")));
+        // The changelog of 0.3.0 has announced the removal of these.
+        promised.removeAll(List.of("packet-queue-missing", "container-not-synchronous"));
+
+        assertThat(ProblemId.values()).extracting(ProblemId::label).containsAll(promised);
     }
 
     @Test

@@ -52,6 +52,7 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.replication.UnmanagedMaster;
@@ -282,6 +283,11 @@ final class CandidateFixture implements AutoCloseable {
             var started = new FakeGuard(calls);
             guard = started;
             return started;
+        }
+
+        @Override
+        public Optional<InterposerProbe.Failure> run(InterposerProbe probe) {
+            return Optional.of(new InterposerProbe.Failure("mfsmaster is a fake", "use a real one"));
         }
 
         @Override

@@ -301,12 +301,15 @@ final class LeadershipTest {
     }
 
     @Test
-    void reportsInactiveInterposerOnlyWhileSynchronousReplicationIsEnabled() throws Exception {
+    void reportsAsynchronousReplicationOnlyWhileSynchronousReplicationIsEnabled() throws Exception {
+        lead();
+
         node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.STRICT));
-        assertThat(node.hasProblem("synchronous replication is not active")).isTrue();
+        assertThat(node.hasProblem("the leader replicates asynchronously")).isTrue();
 
         node.reconfigure(settings -> settings.withSync(SynchronousStandbys.Mode.OFF));
-        assertThat(node.hasProblem("synchronous replication is not active")).isFalse();
+        assertThat(node.hasProblem("the leader replicates asynchronously")).isFalse();
+        assertThat(node.hasProblem("the interposer is inactive")).isTrue();
     }
 
     @Test

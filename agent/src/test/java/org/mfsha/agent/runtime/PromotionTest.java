@@ -16,6 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.Await;
@@ -146,7 +148,9 @@ final class PromotionTest {
 
         node.takeOver();
 
-        node.awaitProblem("synchronous replication is not active: mfsmaster has not loaded");
+        assertThat(node.replica.problems())
+                .map(Problem::id)
+                .contains(ProblemId.INTERPOSER_INACTIVE, ProblemId.SYNCHRONOUS_FAILED);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -34,6 +35,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
 import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.history.Position;
@@ -57,12 +59,13 @@ final class ReadinessTest {
     @AutoClose
     private ReadinessMonitor monitor;
 
+    private SettingsSync settings;
     private ConfigSync sync;
 
     @BeforeEach
     void create(@TempDir Path directory) throws Exception {
         node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
-        var settings = new SettingsSync(node.cluster, _ -> {});
+        settings = new SettingsSync(node.cluster, _ -> {}, node.replica::problems);
         monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
         sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
     }
@@ -77,6 +80,43 @@ final class ReadinessTest {
         return monitor.report(Optional.of(sync), List.of(), "").degradations().stream()
                 .map(Degradation::cause)
                 .toList();
+    }
+
+    @Test
+    void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
+        // Older agents take synchronous-failed for a statement about the leader.
+        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
+        assertThat(node.replica.problems()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
+        assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
+        assertThat(node.replica.blockers()).isEmpty();
+
+        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
+
+        assertThat(node.replica.blockers()).map(Condition::reason).containsExactly(Reason.INTERPOSER_INACTIVE);
+        assertThat(node.replica.status().hot()).isFalse();
+    }
+
+    @Test
+    void inactiveInterposerPreventsOnlyTheChangeToStrictMode() throws Exception {
+        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
+        Config strict = node.cluster.members().config();
+        settings.requireSupported(strict);
+
+        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
+
+        settings.requireSupported(node.cluster.members().config());
+        assertThatThrownBy(() -> settings.requireSupported(strict)).hasMessageContaining("cannot be strict");
+    }
+
+    @Test
+    void statusReportsNoBlockedClientsIfStrictLeaderCannotHoldReplies() {
+        var strict = SynchronousStandbys.Mode.STRICT;
+        List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.problem(""));
+
+        assertThat(StatusCollector.withoutSynchronousStandby(strict, List.of()).id())
+                .isEqualTo(ProblemId.CLIENTS_BLOCKED);
+        assertThat(StatusCollector.withoutSynchronousStandby(strict, failed).id())
+                .isEqualTo(ProblemId.NOT_SYNCHRONOUS);
     }
 
     @Test
@@ -243,7 +283,7 @@ final class ReadinessTest {
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
             node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
-            assertThat(failedChecks(monitor.problems())).contains("paths of the clients: no list of connections");
+            assertThat(failedChecks(monitor.problems())).contains("reach the candidates: no list of connections");
         });
     }
 

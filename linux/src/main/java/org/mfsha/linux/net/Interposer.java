@@ -124,7 +124,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public synchronized void attach(long pid) throws IOException {
         if (isOpen) {
             if (ATTACH.call(link, pid) == 0) {
-                problem = Optional.of("mfsmaster has not loaded " + LIBRARY);
+                problem = Optional.of("mfsmaster has not loaded " + LIBRARY + "; check that file and MASTER_PROGRAM");
                 close();
             }
             Files.deleteIfExists(socket.orElseThrow());

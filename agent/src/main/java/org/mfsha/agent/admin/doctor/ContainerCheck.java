@@ -8,16 +8,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.config.Guide;
 
 /**
- * Checks for the two ways in which the kernel can stall the guard together with mfsmaster: a pause of the container and
- * a CPU quota. See "Containers" in docs/design/safety.md.
+ * Checks for a CPU quota, with which the kernel can stall the guard together with mfsmaster. See "Containers" in
+ * docs/design/safety.md.
  *
  * @param quota the file that sets a CPU quota for the container, if there is one
- * @param synchronous whether synchronous replication is enabled
  */
-record ContainerCheck(Optional<Path> quota, boolean synchronous) implements Check {
+record ContainerCheck(Optional<Path> quota) implements Check {
     /** The files by which Docker, Podman and systemd identify a container. */
     private static final List<String> MARKERS = List.of(".dockerenv", "run/.containerenv", "run/systemd/container");
 
@@ -34,14 +32,14 @@ record ContainerCheck(Optional<Path> quota, boolean synchronous) implements Chec
     }
 
     /** Reads the container's CPU quota. */
-    static ContainerCheck of(Path root, boolean synchronous) throws IOException {
+    static ContainerCheck of(Path root) throws IOException {
         for (Path file :
                 QUOTAS.stream().map(root::resolve).filter(Files::exists).toList()) {
             if (Stream.of("max", "-1").noneMatch(Files.readString(file)::startsWith)) {
-                return new ContainerCheck(Optional.of(file), synchronous);
+                return new ContainerCheck(Optional.of(file));
             }
         }
-        return new ContainerCheck(Optional.empty(), synchronous);
+        return new ContainerCheck(Optional.empty());
     }
 
     @Override
@@ -58,14 +56,6 @@ record ContainerCheck(Optional<Path> quota, boolean synchronous) implements Chec
                 "when the quota is used up, the agent and the guard stall, which can "
                         + "cause a takeover and delays the fencing of mfsmaster",
                 "remove the CPU limit, and use a CPU weight or a set of CPUs instead")));
-        if (!synchronous) {
-            findings.add(new Finding(
-                    ProblemId.CONTAINER_NOT_SYNCHRONOUS,
-                    "this candidate runs in a container, and SYNCHRONOUS is off",
-                    "if the container is paused as the leader, it can acknowledge changes "
-                            + "after another node has taken over, and these changes are lost",
-                    "set SYNCHRONOUS = on on every candidate; see " + Guide.CONTAINERS.path()));
-        }
         return List.copyOf(findings);
     }
 }

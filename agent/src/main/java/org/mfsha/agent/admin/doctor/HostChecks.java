@@ -23,12 +23,12 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
+import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeKind;
-import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -39,8 +39,8 @@ import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Collects the facts about this host for the doctor checks. Modifies nothing, except that {@link KernelCheck} and
- * {@link MasterWarningsCheck} briefly create temporary files.
+ * Collects the facts about this host for the doctor checks. Modifies nothing, except that {@link KernelCheck},
+ * {@link MasterWarningsCheck} and {@link InterposerCheck} briefly create temporary files.
  */
 public final class HostChecks {
     private static final Path ROOT = Path.of("/");
@@ -55,7 +55,7 @@ public final class HostChecks {
 
     /** Collects the facts for one check, which may fail with an I/O error. */
     private interface CheckSupplier {
-        Check check() throws IOException;
+        Check check() throws IOException, InterruptedException;
     }
 
     private HostChecks(Config config, AgentState agentState, NameResolver resolver) {
@@ -131,6 +131,7 @@ public final class HostChecks {
                     () -> VersionsCheck.ofHost(
                             self, MasterProgram.version(config.master().program())));
             checkMasterWarnings();
+            tryCheck("the interposer", () -> new InterposerCheck(InterposerProbe.runOnHost(config.master())));
             checkMasterPorts();
         }
         config.virtualIpAddresses()
@@ -143,8 +144,7 @@ public final class HostChecks {
         tryCheck("clock", () -> ClockCheck.of(ROOT));
         tryCheck("memory", this::memory);
         if (ContainerCheck.isContainer(ROOT)) {
-            boolean synchronous = config.synchronous() != SynchronousStandbys.Mode.OFF;
-            tryCheck("container", () -> ContainerCheck.of(ROOT, synchronous));
+            tryCheck("container", () -> ContainerCheck.of(ROOT));
         }
         config.virtualIp().ifPresent(this::checkContainerMounts);
         if (agentState.beforeFirstLeader()) {
@@ -211,6 +211,9 @@ public final class HostChecks {
             checks.add(supplier.check());
         } catch (IOException e) {
             checks.add(new CheckFailed(subject, Failures.message(e)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            checks.add(new CheckFailed(subject, "the command was interrupted"));
         }
     }
 

@@ -1,10 +1,11 @@
 package org.mfsha.agent.admin.operations;
 
+import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
@@ -25,18 +26,18 @@ import org.mfsha.agent.config.ResultId;
 public final class ReloadOperation implements Operation<Api.Empty, String> {
     private static final Logger LOG = System.getLogger(ReloadOperation.class.getName());
 
-    private final Consumer<Config> apply;
+    private final SettingsSync settings;
     private final Supplier<Config> currentConfig;
     private final KeyRing ring;
 
     /**
      * @param currentConfig supplies the configuration in effect
-     * @param apply passes the new configuration to all components
+     * @param settings passes the new configuration to all components
      */
-    public ReloadOperation(Supplier<Config> currentConfig, KeyRing ring, Consumer<Config> apply) {
+    public ReloadOperation(Supplier<Config> currentConfig, KeyRing ring, SettingsSync settings) {
         this.ring = ring;
         this.currentConfig = currentConfig;
-        this.apply = apply;
+        this.settings = settings;
     }
 
     @Override
@@ -52,15 +53,16 @@ public final class ReloadOperation implements Operation<Api.Empty, String> {
                                 + " contains no key that the agent uses, so this node would lose contact "
                                 + "with the others. Restore the file, and see `mfsha rotate-key --help`");
             }
+            settings.requireSupported(reloaded);
             List<String> changes = ConfigReader.changes(before, reloaded);
             ring.replace(keys);
-            apply.accept(reloaded);
+            settings.reloaded(reloaded);
             return changes.isEmpty()
                     ? "no settings have changed in " + reloaded.source().file()
                             + "; to apply changes to the MooseFS configuration files, run `mfsha apply`"
                             + ResultId.UNCHANGED.tag()
                     : String.join(", ", changes);
-        } catch (ConfigException | KeyException e) {
+        } catch (ConfigException | KeyException | IOException e) {
             throw new OperationException("nothing was changed:\n" + e.getMessage());
         }
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
@@ -18,6 +19,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**
@@ -31,6 +33,7 @@ public final class SettingsSync {
 
     private final Cluster cluster;
     private final Consumer<Config> reconfigure;
+    private final Supplier<List<Problem>> nodeProblems;
     private final Path file;
     private final Path versionFile;
     private volatile long version;
@@ -40,12 +43,15 @@ public final class SettingsSync {
 
     /**
      * @param reconfigure passes a changed configuration to all components
+     * @param nodeProblems supplies the problems of this node's own mfsmaster
      * @throws IOException if the file with the installed version is damaged
      */
-    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure) throws IOException {
+    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure, Supplier<List<Problem>> nodeProblems)
+            throws IOException {
         Config config = cluster.members().config();
         this.cluster = cluster;
         this.reconfigure = reconfigure;
+        this.nodeProblems = nodeProblems;
         this.file = config.source().file();
         this.versionFile = config.local().dataPath().resolve("settings-version");
         this.version = readVersion(versionFile);
@@ -68,6 +74,22 @@ public final class SettingsSync {
         return current;
     }
 
+    /**
+     * Refuses a change to strict mode while the interposer is inactive. As the leader, this node would continue to
+     * acknowledge changes that no standby has. As a standby, it could no longer take over.
+     *
+     * @throws IOException if the configuration is refused
+     */
+    public void requireSupported(Config changed) throws IOException {
+        if (changed.synchronous() == Mode.STRICT && cluster.members().config().synchronous() != Mode.STRICT) {
+            for (Problem problem : nodeProblems.get()) {
+                if (problem.id() == ProblemId.INTERPOSER_INACTIVE) {
+                    throw new IOException("SYNCHRONOUS cannot be strict, because " + problem.message());
+                }
+            }
+        }
+    }
+
     /** Passes the configuration that {@code mfsha reload} has read to all components. */
     public synchronized void reloaded(Config config) {
         current = SharedSettings.of(config);
@@ -86,7 +108,7 @@ public final class SettingsSync {
     /** Returns the changes that the settings would make on this node, or fails if they cannot be installed. */
     List<String> validate(SharedSettings settings) throws IOException {
         try {
-            settings.appliedTo(cluster.members().config());
+            requireSupported(settings.appliedTo(cluster.members().config()));
             return Stream.of(current, SharedSettings.read(file))
                     .flatMap(before -> settings.changesSince(before).stream())
                     .distinct()

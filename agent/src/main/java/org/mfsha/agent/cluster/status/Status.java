@@ -52,8 +52,11 @@ public record Status(
             ProblemId.MASTER_CONFIG_ERROR,
             ProblemId.CHECK_FAILED);
 
-    /** The problem IDs that were added after release 0.2.0, whose commands cannot decode them. */
-    private static final Set<ProblemId> ADDED_LATER = Set.of(ProblemId.CHUNKS_MISSING);
+    /** The problems that release 0.2.0 does not know. */
+    private static final Set<ProblemId> ADDED_IN_0_3 = Set.of(ProblemId.CHUNKS_MISSING);
+
+    /** The problems that release 0.3.0 does not know. */
+    private static final Set<ProblemId> ADDED_IN_0_4 = Set.of(ProblemId.INTERPOSER_INACTIVE);
 
     public Status {
         nodes = List.copyOf(nodes);
@@ -74,8 +77,9 @@ public record Status(
      */
     public Status forRelease(Optional<String> release) {
         boolean isOlder = release.orElse("0.2.0").equals("0.2.0");
-        Predicate<ProblemId> unknown =
-                id -> ADDED_LATER.contains(id) ? isOlder : ADDED_IN_0_2.contains(id) && release.isEmpty();
+        Predicate<ProblemId> unknown = id -> (ADDED_IN_0_2.contains(id) && release.isEmpty())
+                || (ADDED_IN_0_3.contains(id) && isOlder)
+                || (ADDED_IN_0_4.contains(id) && (isOlder || release.get().matches("0\\.3\\.[0-9]+")));
         return with(
                 lastTakeover,
                 problems.stream()

@@ -132,6 +132,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 emergencySaves.check();
             }
             master.interposer().attach(pid);
+            master.interposerProblem().ifPresent(message -> LOG.log(Level.WARNING, "{0}", message));
             // The gate has renamed the changelog and removed its own files.
             DurableFile.fsyncDirectory(replica.directory());
             SyncedCheckpoint.update(replica.directory());

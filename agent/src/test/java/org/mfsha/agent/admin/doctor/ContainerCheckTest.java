@@ -26,16 +26,9 @@ final class ContainerCheckTest {
         Files.createDirectories(file.getParent());
         Files.writeString(file, content + "\n");
 
-        assertThat(ContainerCheck.of(root, true).findings())
+        assertThat(ContainerCheck.of(root).findings())
                 .hasSize(warnings)
                 .allMatch(finding -> finding.summary().contains(file.toString()));
-    }
-
-    @Test
-    void warnsAboutAsynchronousReplication() throws IOException {
-        assertThat(ContainerCheck.of(root, false).findings())
-                .singleElement()
-                .matches(finding -> finding.remedy().contains("SYNCHRONOUS = on"));
     }
 
     @Test

@@ -15,6 +15,7 @@ import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.linux.net.Listeners.Listener;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -81,7 +82,8 @@ public final class FindingExamples {
                 new ClockCheck("kvm-clock"),
                 new MasterWarningsCheck("/etc/mfs/mfsexports.cfg", List.of("mfsexports.cfg, line 3: unknown option")),
                 new LocalUsersCheck(List.of("the user alice can modify /srv"), true),
-                new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max")), false),
+                new InterposerCheck(Optional.of(new InterposerProbe.Failure("CAUSE", "REMEDY"))),
+                new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max"))),
                 new KernelCheck(
                         true,
                         new TreeMap<>(Stream.of(KernelFeature.values())

@@ -1,0 +1,76 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.master.InterposerProbe.Failure;
+import org.mfsha.agent.master.InterposerVerdict.SelfTest;
+
+final class InterposerVerdictTest {
+    private static final Failure FAILURE = new Failure("other calls", "replace it");
+    private static final SelfTest PASSES = Optional::empty;
+    private static final SelfTest FAILS = () -> Optional.of(FAILURE);
+    private static final SelfTest INCONCLUSIVE = () -> {
+        throw new IOException("port in use");
+    };
+
+    /** The results of the expected self-tests. A further one throws an exception. */
+    private final Queue<SelfTest> results = new ArrayDeque<>();
+
+    private Path program;
+    private InterposerVerdict verdict;
+
+    @BeforeEach
+    void create(@TempDir Path directory) throws IOException {
+        program = Files.writeString(directory.resolve("mfsmaster"), "old");
+        verdict = new InterposerVerdict(
+                new MasterProgram(program), () -> results.remove().run());
+    }
+
+    @Test
+    void testsEachProgramOnce() throws Exception {
+        results.addAll(List.of(FAILS, PASSES));
+        assertThat(verdict.failure()).contains(FAILURE);
+        verdict.repeatIfPending();
+        assertThat(verdict.failure()).contains(FAILURE);
+
+        Files.writeString(program, "upgraded");
+
+        assertThat(verdict.failure()).isEmpty();
+        assertThat(verdict.failure()).isEmpty();
+        assertThat(verdict.problem()).isEmpty();
+    }
+
+    @Test
+    void usesLibraryAndReportsInconclusiveTestUntilRepetitionPasses() throws Exception {
+        results.addAll(List.of(INCONCLUSIVE, INCONCLUSIVE, PASSES));
+        assertThat(verdict.failure()).isEmpty();
+        verdict.repeatIfPending();
+        assertThat(verdict.problem().orElseThrow()).contains("port in use");
+
+        verdict.repeatIfPending();
+
+        assertThat(verdict.problem()).isEmpty();
+    }
+
+    @Test
+    void keepsReportingIfRepetitionFails() throws Exception {
+        results.addAll(List.of(INCONCLUSIVE, FAILS));
+        assertThat(verdict.failure()).isEmpty();
+
+        verdict.repeatIfPending();
+        verdict.repeatIfPending();
+
+        assertThat(verdict.problem().orElseThrow()).contains("other calls", "restart the agent");
+        assertThat(verdict.failure()).contains(FAILURE);
+    }
+}
