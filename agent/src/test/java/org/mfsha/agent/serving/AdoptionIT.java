@@ -28,6 +28,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -96,6 +97,7 @@ final class AdoptionIT {
             adopt(lease());
             assertThat(hasVirtualIp()).isTrue();
 
+            SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
             open(new Takeover(virtualIp, TIMEOUT, LostTail.NONE)
                     .run(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())
                     .leaderLog());

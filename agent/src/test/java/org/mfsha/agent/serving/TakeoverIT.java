@@ -35,6 +35,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -387,6 +388,7 @@ final class TakeoverIT {
             Standby standby, VirtualIp virtualIp, Lineage lineage, long leaseUntilNanos, Duration startTimeout)
             throws IOException, InterruptedException {
         var timer = new PhaseTimer();
+        SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
         opened.add(new Takeover(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
                 .run(
                         standby,
