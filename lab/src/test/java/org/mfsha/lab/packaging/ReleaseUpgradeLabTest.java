@@ -22,11 +22,12 @@ import org.mfsha.lab.system.Commands;
 
 /**
  * Creates a cluster with the package and the quick start of the previous release, and upgrades it under load with the
- * commands of the operations guide. While the versions are mixed, each takes over from the other.
+ * commands of the operations guide. While the versions are mixed, each takes over from the other. Finally, the same
+ * commands return the cluster to the previous release.
  */
 @Tag("long")
 @RequiresLab
-@Timeout(600)
+@Timeout(900)
 class ReleaseUpgradeLabTest {
     private static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
     private static final String CHAPTER = "Upgrade mfsha";
@@ -82,7 +83,7 @@ class ReleaseUpgradeLabTest {
     }
 
     @Test
-    void upgradesNodeByNodeWithoutLossOrErrors() throws Exception {
+    void upgradesAndDowngradesNodeByNodeWithoutLossOrErrors() throws Exception {
         // Fails unless apt would accept the package as an upgrade.
         Commands.run(
                 "dpkg",
@@ -91,13 +92,13 @@ class ReleaseUpgradeLabTest {
                 "lt",
                 version(PackageFile.built(".deb")));
         List<Step> steps = OPERATIONS.steps(CHAPTER);
-        Step install = steps.getFirst();
+        Step command = steps.getFirst();
         String previous = runningVersion("m1");
         checkPlannedStep("the start", "m1", 1);
 
-        upgrade("w1", install);
+        install("w1", command);
         checkPlannedStep("the upgrade of the witness", "m1", 1);
-        upgrade("m2", install);
+        install("m2", command);
         checkPlannedStep("the upgrade of the standby", "m1", 1);
 
         hosts.crash("m1");
@@ -109,10 +110,21 @@ class ReleaseUpgradeLabTest {
 
         hosts.machine("m2").run("mfsha", "switchover");
         checkPlannedStep("the switchover to the old version", "m1", 3);
-        upgrade("m1", install);
+        install("m1", command);
         checkPlannedStep("the upgrade of the leader", "m2", 4);
         run(OPERATIONS, steps.subList(1, steps.size()));
         checkPlannedStep("the guide's last steps", "m1", 5);
+
+        hosts.replacePackageFile(PackageFile.previousRelease());
+        install("m2", command);
+        checkPlannedStep("the downgrade of the standby", "m1", 5);
+        install("m1", command);
+        checkPlannedStep("the downgrade of the leader", "m2", 6);
+        install("w1", command);
+        checkPlannedStep("the downgrade of the witness", "m2", 6);
+        for (String host : Hosts.NAMES) {
+            assertThat(runningVersion(host)).isEqualTo(previous);
+        }
 
         assertThat(runner.alarms(CHAPTER)).isEmpty();
         assertThat(hosts.machine("w1").run("cat", "/mnt/other/existing")).isEqualTo("existing");
@@ -125,10 +137,10 @@ class ReleaseUpgradeLabTest {
         }
     }
 
-    /** Runs the guide's command on one host, and asserts that its agent then runs the new version. */
-    private void upgrade(String host, Step install) throws Exception {
+    /** Runs the guide's command on one host, and asserts that its agent then runs the installed version. */
+    private void install(String host, Step step) throws Exception {
         String previous = runningVersion(host);
-        run(OPERATIONS, List.of(new Step(install.line(), List.of(host), install.command(), install.expectedOutput())));
+        run(OPERATIONS, List.of(new Step(step.line(), List.of(host), step.command(), step.expectedOutput())));
         String running = runningVersion(host);
         assertThat(running).as("the version of the agent on " + host).isNotEqualTo(previous);
         assertThat(hosts.machine(host).run("mfsha", "version")).startsWith("mfsha " + running + ",");
