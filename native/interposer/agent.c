@@ -25,7 +25,7 @@ static struct {
     uint64_t key[2];
 } standbys[MAX_STANDBYS];
 
-/* The events that have not been sent yet. They are sent together, once in each turn of the main loop. */
+/* The events that have not been sent yet. They are sent together, once per iteration of the main loop. */
 static struct event events[MAX_EVENTS];
 static size_t event_count;
 
@@ -107,7 +107,7 @@ static void subscribe(const struct subscription *message, int socket) {
 
 /*
  * Handles one message from the agent. If mfsmaster has no free descriptor, the kernel discards a standby's socket. That
- * standby then appears to be late until the agent renews the subscription.
+ * standby then appears to be late until the agent passes a new socket for it.
  */
 static void receive_message(void) {
     struct subscription message;
@@ -191,8 +191,8 @@ bool agent_report(struct event event) {
 }
 
 /*
- * Returns what may be sent now. The lease is checked last: an entry that a standby has acknowledged before the end of
- * the lease is known to the next leader, but a later one may not be.
+ * Returns what may be sent now. The lease is checked after the acknowledgements were read. That proves that they
+ * arrived during the lease, so the next leader has these entries.
  */
 struct clearance agent_clearance(void) {
     if (released < status->end) {

@@ -74,7 +74,7 @@ FILE *changelog_open(const char *name) {
     changelog.stream = fopencookie(NULL, "a", (cookie_io_functions_t) {.write = append_entries, .close = close_file});
     /* Line buffering delivers each entry at once, even if mfsmaster does not flush the stream. */
     if (changelog.stream == NULL || setvbuf(changelog.stream, NULL, _IOLBF, 0) != 0) {
-        abort(); /* mfsmaster would continue without a changelog. It also aborts whenever it runs out of memory. */
+        abort(); /* As mfsmaster does when it is out of memory. Otherwise it would run without a changelog. */
     }
     return changelog.stream;
 }

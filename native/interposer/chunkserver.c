@@ -15,7 +15,10 @@
 #define CSTOMA_DELETE 121 /* chunk:64 status:8 */
 #define DELETION_RESULT_BYTES 17
 
-/* After any other status, such as a timeout, an earlier command for the same copy may still be running. */
+/*
+ * Only these statuses prove that a deletion has ended. After any other, such as a timeout, an earlier command for the
+ * same copy may still be running.
+ */
 #define STATUS_OK 0
 #define STATUS_NO_CHUNK 13
 

@@ -2,9 +2,10 @@
 /*
  * Holds mfsmaster's output to a client or a chunkserver until the entries on which it may depend are released.
  *
- * Nothing is copied. A write sends the messages that are cleared, or fails with EAGAIN, and mfsmaster offers the rest
- * again later. When new output is first offered, it is marked with the current end of the changelog. Without the marks,
- * a busy master would never send anything, because its end is always ahead of the standbys.
+ * Nothing is copied. A write sends the messages that may be sent, which are called cleared, or fails with EAGAIN.
+ * mfsmaster offers the rest again later. When new output is first offered, it is marked with the current end of the
+ * changelog. Without the marks, a busy master would never send anything, because its end is always ahead of the
+ * standbys.
  */
 #include "interposer.h"
 
@@ -41,7 +42,7 @@ bool connection_open(int fd) {
     if (fd >= MAX_DESCRIPTORS || getsockname(fd, (struct sockaddr *) &local, &local_length) < 0) {
         return false;
     }
-    getpeername(fd, (struct sockaddr *) &peer, &peer_length); /* It fails if the peer has already sent a reset. */
+    getpeername(fd, (struct sockaddr *) &peer, &peer_length); /* The peer stays 0 if it has sent a reset. */
     enum role role = CLIENT;
     if (ntohs(local.sin_port) == control->metalogger_port) {
         role = METALOGGER;

@@ -3,7 +3,7 @@
  * The functions of the C library that the interposer replaces. Each behaves like the original, unless this is the main
  * thread of a process that has connected to an agent.
  */
-#undef _FORTIFY_SOURCE /* It defines some of these functions in the headers. */
+#undef _FORTIFY_SOURCE /* With this macro, the headers would define some of these functions. */
 #include "interposer.h"
 
 #include <pthread.h>

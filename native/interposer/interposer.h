@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * libmfsha-interposer: controls what mfsmaster sends, from inside its process (LD_PRELOAD). See ../README.md.
+ * libmfsha-interposer: controls what mfsmaster sends, from inside its process (LD_PRELOAD). See
+ * docs/design/interposer.md.
  *
  * hooks.c        the functions of the C library that are replaced
  * changelog.c    learns the version of each entry that mfsmaster writes
@@ -68,7 +69,7 @@ struct deletion {
 
 /* Used by chunkserver.c. */
 struct chunkserver {
-    int64_t stopped_turn; /* the turn_end at which the reply to a list of chunks was deferred, or 0 */
+    int64_t stopped_turn; /* control->turn_end when the reply to a list of chunks was deferred; 0 if none is */
     int deletion_count;
     int input_length;
     size_t skipped; /* the bytes of the current input message that remain to be skipped */

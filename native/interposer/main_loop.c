@@ -3,7 +3,7 @@
  * Replaces the poll of mfsmaster's main loop (main.c, mainloop; 3.0.117 to 4.59.2), so that it also ends when a
  * standby's acknowledgement releases a held reply.
  *
- * A held reply costs mfsmaster a second turn of its loop, and poll visits every connection in each turn. Idle
+ * A held reply costs mfsmaster a second iteration of its loop, and poll visits every connection each time. Idle
  * connections are therefore parked in an epoll set, which poll sees as a single descriptor.
  */
 #include "interposer.h"
@@ -15,7 +15,7 @@
 
 #define MAX_WAKEUPS 256
 
-/* The agent does not signal the end of a change of the release condition, which takes it some microseconds. */
+/* How soon to check again while the agent is changing the release condition, because the agent sends no wake-up. */
 #define LOCKED_TIMEOUT_MILLIS 1
 
 /* mfsmaster returns to its main loop at least this often, unless it is busy. */
@@ -87,7 +87,7 @@ static int wake_parked(struct pollfd *set, int64_t now) {
         main_loop_unpark(connection);
         connection->active_at = now;
         if (connection->round == current_round) {
-            set[connection->position].revents = (short) events[i].events; /* The flags have the same values. */
+            set[connection->position].revents = (short) events[i].events; /* EPOLLIN equals POLLIN, and so on. */
             ready++;
         }
     }
@@ -117,7 +117,7 @@ static bool can_resume_any(nfds_t held_count, const struct clearance *clearance,
 
 /*
  * Reports the held connections as writable, and returns how many had no other event. mfsmaster then offers their
- * output again, so that new replies get their marks in the same turn in which they were made.
+ * output again, so that new replies get their marks in the same iteration in which they were made.
  */
 static int report_held(struct pollfd *set, nfds_t held_count) {
     int ready = 0;
