@@ -134,19 +134,22 @@ static bool is_connection_of(int fd, int64_t pid) {
 
 /*
  * Stops listening, and sends the pages to the interposer in the given process. Returns 1 if it has done so, and 0 if
- * that process has not connected.
+ * that process has not connected. A script that executes mfsmaster has connected before it with the same process ID,
+ * and its children may keep that connection open. The last connection is therefore used.
  */
 int control_attach(struct link *link, int64_t pid) {
-    while (link->channel < 0) {
-        if ((link->channel = accept4(link->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) < 0) {
-            close_if_open(&link->listener);
-            return errno == EAGAIN ? 0 : -1;
-        }
-        if (!is_connection_of(link->channel, pid)) {
+    for (int fd; (fd = accept4(link->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0;) {
+        if (is_connection_of(fd, pid)) {
             close_if_open(&link->channel);
+            link->channel = fd;
+        } else {
+            close(fd);
         }
     }
     close_if_open(&link->listener);
+    if (errno != EAGAIN || link->channel < 0) {
+        return errno == EAGAIN ? 0 : -1;
+    }
     return send_descriptors(link, (struct subscription) {0}, link->page_fds, 2) < 0 ? -1 : 1;
 }
 

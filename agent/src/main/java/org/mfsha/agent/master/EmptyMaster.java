@@ -27,6 +27,7 @@ final class EmptyMaster implements AutoCloseable {
     private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");
     private static final long POLL_MILLIS = 5;
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(5);
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_PAYLOAD_BYTES = 1_024;
 
     /** mfsmaster does not start without an export (exports.c, exports_init). No host has this address. */
@@ -52,6 +53,16 @@ final class EmptyMaster implements AutoCloseable {
     private final Path directory;
     private final Duration timeout;
     private final long startNanos = System.nanoTime();
+    private long sleptNanos = startNanos;
+
+    /** Reports a timeout during which mfsmaster was waiting for the CPU or the disk, and not for an event. */
+    static final class OverloadException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        OverloadException(String message) {
+            super(message);
+        }
+    }
 
     /** A condition for {@link #await}. */
     interface Condition {
@@ -137,13 +148,27 @@ final class EmptyMaster implements AutoCloseable {
     }
 
     private void pause(String action) throws IOException, InterruptedException {
+        if (isSleeping()) {
+            sleptNanos = System.nanoTime();
+        }
         if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
             var messages = new MasterOutput();
             output().forEach(messages::accept);
             throw new IOException("it exited with status " + process.exitValue() + ": " + messages.cause(true));
         }
         if (remaining().isNegative()) {
-            throw new IOException("it did not " + action + " within " + timeout.toSeconds() + " s");
+            String message = "it did not " + action + " within " + timeout.toSeconds() + " s";
+            throw System.nanoTime() - sleptNanos < RECENT_NANOS
+                    ? new IOException(message)
+                    : new OverloadException("mfsmaster is too slow on this host: " + message);
+        }
+    }
+
+    private boolean isSleeping() {
+        try {
+            return Files.readString(Path.of("/proc/" + process.pid() + "/stat")).contains(") S ");
+        } catch (IOException _) {
+            return false; // The process has exited, which the caller reports.
         }
     }
 

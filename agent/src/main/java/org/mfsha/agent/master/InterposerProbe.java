@@ -61,7 +61,8 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
      * Runs the self-test, and returns empty if it has passed. A crash or a timeout can also be caused by the host. It
      * counts as a failure only if mfsmaster then works without the library, and once more does not work with it.
      *
-     * @throws IOException if the result is inconclusive, because mfsmaster does not reply even without the library
+     * @throws IOException if the result is inconclusive: mfsmaster does not reply even without the library, or the
+     *     host is overloaded
      */
     public Optional<Failure> run() throws IOException, InterruptedException {
         try {
@@ -85,6 +86,8 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
         }
         try {
             return runWithLibrary(TIMEOUT.plusNanos(SLOWDOWN * (System.nanoTime() - start)));
+        } catch (EmptyMaster.OverloadException e) {
+            throw e; // The load of a host can change between two runs.
         } catch (IOException e) {
             return failure("mfsmaster fails with the library (" + Failures.message(e) + ")", STANDARD_BUILD);
         }

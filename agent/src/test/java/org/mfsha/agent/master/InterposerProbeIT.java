@@ -56,6 +56,14 @@ final class InterposerProbeIT {
         assertThat(probeAfter("/bin/true")).isEmpty();
     }
 
+    /** On a busy host, a child of the script keeps the script's connection open until that child first runs. */
+    @Test
+    void passesIfTheScriptsOwnConnectionToTheAgentIsStillOpen() throws Exception {
+        String keepOpen = "for fd in 3 4 5 6; do [ -S /proc/$$/fd/$fd ] && eval \"exec 9<&$fd\"; done";
+
+        assertThat(probeAfter(keepOpen + "; [ -S /proc/$$/fd/9 ] || exit 1")).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"unset LD_PRELOAD", "set -- setpriv --reuid mfs --regid mfs --clear-groups \"$@\""})
     void blamesScriptThatDropsTheLibraryOrThePrivileges(String command) throws Exception {
@@ -110,6 +118,14 @@ final class InterposerProbeIT {
     @Tag("long")
     void failsIfMainLoopBypassesTheLibrary() throws Exception {
         assertFails(probeAfter("export LD_PRELOAD=libc.so.6:$LD_PRELOAD"), "did not call poll", "standard build");
+    }
+
+    /** A process that gets no CPU time is always runnable, like this loop. */
+    @Test
+    @Tag("long")
+    void isInconclusiveIfHostIsOverloadedOnlyDuringTheRunsWithTheLibrary() {
+        assertThatThrownBy(() -> probeAfter("while [ -n \"$LD_PRELOAD\" ]; do :; done"))
+                .hasMessageContaining("too slow on this host");
     }
 
     @Test
