@@ -36,7 +36,7 @@ import org.mfsha.moosefs.recovery.Deletion;
  */
 public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
-    public static final Duration RETRY = Duration.ofMillis(50);
+    static final Duration RETRY = Duration.ofMillis(50);
 
     /**
      * The interval between calls of {@link #advance} while a leader has nothing to send or to repeat. It replaces the
@@ -85,7 +85,9 @@ public final class DeletionRecord {
     private final List<Deletion> unsent = new ArrayList<>();
     private final Set<Deletion> unsentFinished = new LinkedHashSet<>();
     private final Deque<Update> unconfirmed = new ArrayDeque<>();
-    private final Deque<Held> held = new ArrayDeque<>();
+
+    /** The actions that release the latest commands, oldest first. */
+    private final Deque<Runnable> held = new ArrayDeque<>();
 
     /** Whether each node keeps a record; no value for a node that has not reported this. */
     private final Map<String, Boolean> keepers = new HashMap<>();
@@ -136,8 +138,6 @@ public final class DeletionRecord {
         /** Sends a datagram, which may be lost. */
         void send(String node, Deletions message);
     }
-
-    private record Held(long number, Runnable release) {}
 
     private record Query(long serial, List<Deletion> after, long sentAt) {}
 
@@ -239,7 +239,8 @@ public final class DeletionRecord {
             add(deletion, now);
             unsentFinished.remove(deletion);
             unsent.add(deletion);
-            held.add(new Held(++commands, release));
+            held.add(release);
+            commands++;
         }
     }
 
@@ -348,30 +349,28 @@ public final class DeletionRecord {
         return held.size() >= MAX_ENTRIES;
     }
 
-    /** Returns the longest time until the next call of {@link #advance}. It is long only on an idle leader. */
+    /** Returns the longest time until the next call of {@link #advance}. It is longer while the leader is idle. */
     public synchronized Duration advanceInterval() {
-        boolean idle = serving
-                && entries.isEmpty()
+        boolean idle = entries.isEmpty()
                 && Stream.of(held, unconfirmed, unsent, unsentFinished).allMatch(Collection::isEmpty)
                 && collectedFrom.containsAll(environment.peers());
         return idle ? IDLE_INTERVAL : RETRY;
     }
 
     /**
-     * Removes expired deletions from the record. On the leader, it also sends the updates and queries that are due to
-     * the other nodes, and releases the commands that need not wait any longer. The leader calls
-     * this after each {@link #advanceInterval}.
+     * Sends the updates and queries that are due, releases the commands that need not wait any longer, and removes
+     * expired deletions. The leader calls this after each {@link #advanceInterval}.
      */
     public synchronized void advance(long now) {
-        unrecorded.ifPresent(entry -> add(entry, now)); // Its lifetime starts when this node stops serving.
         if (serving) {
+            unrecorded.ifPresent(entry -> add(entry, now)); // Its lifetime starts when this node stops serving.
             sendUpdates(now);
             repeatUpdates(now);
             releaseConfirmed(now);
             collect(now);
             refresh(now);
+            sweep(now);
         }
-        sweep(now);
     }
 
     private void sendUpdates(long now) {
@@ -439,8 +438,8 @@ public final class DeletionRecord {
         long confirmed = first == null
                 ? commands - unsent.size()
                 : first.message.serial() - first.message.running().size();
-        while (!held.isEmpty() && held.getFirst().number() <= confirmed) {
-            held.removeFirst().release().run();
+        while (commands - held.size() < confirmed) {
+            held.removeFirst().run();
         }
     }
 
