@@ -278,6 +278,7 @@ public final class DeletionRecord {
 
     /** Handles a message from another node. */
     public synchronized void accept(String node, Deletions message, long now) {
+        sweep(now); // An idle leader sends nothing, so its successor's query may be the first message for days.
         if (message.kind() == Kind.CONFIRMATION || message.kind() == Kind.PAGE) {
             silent.remove(node);
         }
@@ -307,7 +308,6 @@ public final class DeletionRecord {
                                 pageAfter(message.running().stream().findFirst())));
             case PAGE -> acceptPage(node, message, now);
         }
-        sweep(now);
     }
 
     private void learn(List<Deletion> deletions, long now) {
