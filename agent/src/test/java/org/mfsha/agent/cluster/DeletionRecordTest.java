@@ -6,11 +6,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.moosefs.recovery.Deletion;
 
-/** Runs the records of two candidates, a witness and a remote standby on a simulated network. */
+/** Tests the cases that {@link DeletionSimulation} omits or rarely reaches, with two candidates and a witness. */
 class DeletionRecordTest {
     private static final Duration LEASE = Duration.ofMillis(500);
     private static final long CONNECTION = 1;
@@ -27,13 +24,11 @@ class DeletionRecordTest {
     private final List<Node> nodes = new ArrayList<>();
     private final Deque<Runnable> network = new ArrayDeque<>();
     private final List<String> verdicts = new ArrayList<>();
-    private BooleanSupplier lost = () -> false;
     private boolean external;
     private long now;
     private final Node m1 = new Node("m1");
     private final Node m2 = new Node("m2");
     private final Node witness = new Node("w1");
-    private final Node remote = new Node("r1");
 
     private final class Node implements DeletionRecord.Environment {
         final String name;
@@ -73,7 +68,7 @@ class DeletionRecordTest {
 
         @Override
         public boolean isVoter(String node) {
-            return !node.equals("r1");
+            return true;
         }
 
         @Override
@@ -95,7 +90,7 @@ class DeletionRecordTest {
         public void send(String to, Deletions message) {
             assertThat(message.running().size() + message.finished().size()).isLessThanOrEqualTo(Deletions.MAX_ENTRIES);
             for (Node node : nodes) {
-                if (node.name.equals(to) && reachable && node.reachable && !lost.getAsBoolean()) {
+                if (node.name.equals(to) && reachable && node.reachable) {
                     node.received++;
                     network.add(() -> node.record.accept(name, message, now));
                 }
@@ -154,59 +149,6 @@ class DeletionRecordTest {
 
         takeOver(m1, m2); // m1 does not reply.
         assertThat(m2.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
-    }
-
-    @Test
-    void holdsCommandUntilAnotherVoterHasRecordedIt() {
-        m2.reachable = false;
-        witness.reachable = false;
-        delete(m1);
-        run(400);
-        assertThat(remote.received).isGreaterThan(1);
-        assertThat(verdicts).isEmpty();
-
-        witness.reachable = true;
-        run(60);
-        assertThat(verdicts).containsExactly("deletion");
-        assertThat(takeOver(m1, m2)).containsExactly(DELETION);
-    }
-
-    @Test
-    void successorKnowsEveryReleasedCommandDespitePacketLoss() {
-        for (int seed = 0; seed < 20; seed++) {
-            var random = new SplittableRandom(seed);
-            lost = () -> random.nextInt(100) < 30;
-            nodes.forEach(Node::restart);
-            verdicts.clear();
-            m2.fail();
-            m2.reachable = seed % 2 == 0;
-            m1.reachable = true;
-            m1.serve();
-            for (long chunk = 0; chunk < 400; chunk++) {
-                offer(m1, Long.toString(chunk), new Deletion(chunk % 3, chunk));
-                run(random.nextInt(20) == 0 ? 20 : 0);
-            }
-            Set<Long> released =
-                    new HashSet<>(verdicts.stream().map(Long::valueOf).toList());
-
-            assertThat(released).isNotEmpty();
-            assertThat(takeOver(m1, m2).stream().map(Deletion::chunk))
-                    .as("seed %d", seed)
-                    .containsAll(released);
-        }
-    }
-
-    @Test
-    void leaderWithoutLeaseNeverReleasesCommand() {
-        delete(m1);
-        m1.lease = false;
-        run(5_000);
-        assertThat(verdicts).isEmpty();
-
-        m1.fail();
-        run(10);
-        delete(m1);
-        assertThat(verdicts).isEmpty();
     }
 
     @Test
@@ -292,17 +234,6 @@ class DeletionRecordTest {
         run(100);
 
         assertThat(takeOver(m1, m2)).isEmpty();
-    }
-
-    @Test
-    void oneEntryStandsForTheDeletionsOfAdoptedMasterAndSurvivesSecondTakeover() {
-        m1.restart();
-        m1.record.addUnmanagedMaster(now);
-        m1.serve();
-        run(10);
-
-        assertThat(m1.record.inherited()).singleElement().matches(Deletion::isUnrecorded);
-        assertThat(takeOver(m1, m2)).singleElement().matches(Deletion::isUnrecorded);
     }
 
     @Test
