@@ -33,22 +33,6 @@ final class EmptyMaster implements AutoCloseable {
     /** mfsmaster does not start without an export (exports.c, exports_init). No host has this address. */
     private static final String EXPORTS = "0.0.0.1 / ro\n";
 
-    private static final String SETTINGS = """
-            WORKING_USER = %s
-            WORKING_GROUP = %s
-            DATA_PATH = %3$s/data
-            EXPORTS_FILENAME = %3$s/exports
-            TOPOLOGY_FILENAME = /dev/null
-            MATOML_LISTEN_HOST = 127.0.0.1
-            MATOCS_LISTEN_HOST = 127.0.0.1
-            MATOCL_LISTEN_HOST = 127.0.0.1
-            AUTH_CODE = %4$s
-            CHANGELOG_SAVE_MODE = 1
-            DISABLE_OOM_KILLER = 0
-            SYSLOG_IDENT = mfsha-self-test
-            SYSLOG_MIN_LEVEL = ERROR
-            """;
-
     private final Process process;
     private final Path directory;
     private final Duration timeout;
@@ -85,7 +69,21 @@ final class EmptyMaster implements AutoCloseable {
         ownership.applyWithEntries(data);
         ConfigStore.writeForMaster(directory.resolve("exports"), EXPORTS, ownership);
         MasterPorts ports = freePorts();
-        String settings = SETTINGS.formatted(user.user(), user.group(), directory, UUID.randomUUID());
+        String settings = """
+                WORKING_USER = %s
+                WORKING_GROUP = %s
+                DATA_PATH = %3$s/data
+                EXPORTS_FILENAME = %3$s/exports
+                TOPOLOGY_FILENAME = /dev/null
+                MATOML_LISTEN_HOST = 127.0.0.1
+                MATOCS_LISTEN_HOST = 127.0.0.1
+                MATOCL_LISTEN_HOST = 127.0.0.1
+                AUTH_CODE = %4$s
+                CHANGELOG_SAVE_MODE = 1
+                DISABLE_OOM_KILLER = 0
+                SYSLOG_IDENT = mfsha-self-test
+                SYSLOG_MIN_LEVEL = ERROR
+                """.formatted(user.user(), user.group(), directory, UUID.randomUUID());
         ConfigStore.writeForMaster(
                 directory.resolve("mfsmaster.cfg"),
                 MasterConfigFile.parse(settings).with(ports.settings()).text(),

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
 import org.mfsha.moosefs.recovery.Deletion;
@@ -165,7 +166,8 @@ final class DeletionSimulation {
         final Node node;
         final DeletionRecord record;
         final Optional<Command> unrecorded;
-        final List<Long> connections = new ArrayList<>(List.of(++lastConnection, ++lastConnection));
+        final List<Long> connections =
+                new ArrayList<>(Stream.generate(() -> ++lastConnection).limit(2).toList());
         final Deque<Command> held = new ArrayDeque<>();
 
         /** The released commands whose results can still arrive. */

@@ -32,6 +32,8 @@ class SyncReplicationTest {
     /** In the order of their subscriptions, and so of their numbers. */
     private static final List<NodeId> STANDBYS = List.of(A, B);
 
+    private static final List<Mode> MODES = List.of(Mode.values());
+
     private static final long FIRST = 100;
     private static final Duration TICK = Duration.ofMillis(50);
 
@@ -268,7 +270,7 @@ class SyncReplicationTest {
         long[] values = {Long.MIN_VALUE, -1, 0, 1, FIRST, FIRST + 7, Long.MAX_VALUE - 1, Long.MAX_VALUE};
         forSeeds(50, random -> {
             LongSupplier garbage = () -> values[random.nextInt(values.length)];
-            var leader = new Leader(Mode.values()[random.nextInt(3)]);
+            var leader = new Leader(MODES.get(random.nextInt(MODES.size())));
             for (int step = 0; step < 50; step++) {
                 leader.replies.end = garbage.getAsLong();
                 Arrays.setAll(leader.replies.acked, _ -> garbage.getAsLong());
@@ -303,7 +305,7 @@ class SyncReplicationTest {
 
         RandomRun(Random random) throws IOException {
             this.random = random;
-            this.leader = new Leader(Mode.values()[random.nextInt(3)]);
+            this.leader = new Leader(MODES.get(random.nextInt(MODES.size())));
             leader.replies.concurrently = this::replicate;
         }
 
@@ -313,7 +315,7 @@ class SyncReplicationTest {
             for (int step = 0; step < 200; step++) {
                 NodeId standby = STANDBYS.get(random.nextInt(2));
                 switch (random.nextInt(20)) {
-                    case 0 -> leader.sync.setMode(Mode.values()[random.nextInt(3)]);
+                    case 0 -> leader.sync.setMode(MODES.get(random.nextInt(MODES.size())));
                     case 1 -> leader.sync.onDisconnected(standby);
                     case 2, 3, 4 -> leader.subscribe(standby);
                     case 5, 6, 7, 8 -> check();

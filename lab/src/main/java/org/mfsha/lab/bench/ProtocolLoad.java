@@ -157,7 +157,7 @@ final class ProtocolLoad implements AutoCloseable {
         }
     }
 
-    private final class Connection {
+    private static final class Connection {
         private final SocketChannel channel;
         private final Operation operation;
         private final ByteBuffer input = ByteBuffer.allocateDirect(4096);

@@ -46,7 +46,10 @@ final class Netlink implements AutoCloseable {
 
     /** Returns the struct sockaddr_nl of the kernel. */
     private static byte[] kernelAddress() {
-        return ByteBuffer.allocate(12).order(ByteOrder.nativeOrder()).putShort((short) AF_NETLINK).array();
+        return ByteBuffer.allocate(12)
+                .order(ByteOrder.nativeOrder())
+                .putShort((short) AF_NETLINK)
+                .array();
     }
 
     /** Allocates a request of the given total length and writes its struct nlmsghdr. */

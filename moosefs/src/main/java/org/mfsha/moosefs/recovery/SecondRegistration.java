@@ -102,8 +102,9 @@ public final class SecondRegistration {
             registration.interrupt(now);
         }
         registration.postponeEnd(waiting);
-        List<Long> due = closing.keySet().stream()
-                .filter(connection -> !reset.contains(connection) && now - closing.get(connection) >= QUIET_TIME)
+        List<Long> due = closing.entrySet().stream()
+                .filter(entry -> !reset.contains(entry.getKey()) && now - entry.getValue() >= QUIET_TIME)
+                .map(Map.Entry::getKey)
                 .toList();
         reset.addAll(due);
         return due;

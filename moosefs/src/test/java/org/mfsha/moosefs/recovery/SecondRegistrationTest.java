@@ -115,7 +115,7 @@ final class SecondRegistrationTest {
     @ValueSource(longs = {1_000, 5_000})
     void fiftyChunkserversRegisterAgainAfterTheDeletionsAndAreAbsentForHalfASecond(long period) {
         for (int i = 0; i < 50; i++) {
-            new Server(303 + i * 1_000 % period).period = period;
+            new Server(303 + i * 1_000L % period).period = period;
         }
 
         runUntilFinished();
