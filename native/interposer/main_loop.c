@@ -24,6 +24,12 @@
 /* The longest time for which a signal waits for the release of the held replies. */
 #define MAX_SIGNAL_DELAY (1000 * MILLISECOND)
 
+/*
+ * The time that mounts get to read those replies. A mount discards its unread replies if it fails to send a request,
+ * and the first reply of a batch causes a new request (mastercomm.c, fs_receive_thread; 3.0.117 to 4.59.2).
+ */
+#define READING_TIME (20 * MILLISECOND)
+
 /* The descriptors that are passed to the kernel, and for those of mfsmaster their positions in its own set. */
 static struct pollfd polled[MAX_DESCRIPTORS + 1 + AGENT_DESCRIPTORS];
 static int positions[MAX_DESCRIPTORS];
@@ -39,6 +45,9 @@ static int64_t received_at;
 
 /* The time at which a signal has arrived that mfsmaster has not seen yet, or 0. */
 static int64_t signal_at;
+
+/* The last time at which a reply was held. */
+static int64_t held_at;
 
 /*
  * Reads the acknowledgements if the main loop has not done so for a while. During a long operation, such as a snapshot,
@@ -135,7 +144,7 @@ static int report_held(struct pollfd *set, nfds_t held_count) {
  * The first descriptor is the pipe of mfsmaster's signal handlers. A signal can make mfsmaster close its connections
  * and discard their output, as it does at a reload of changed exports (matoclserv.c, matoclserv_reload_sessions).
  * Clients would then repeat requests that have been executed. So from the arrival of a signal, no further requests are
- * reported, and the signal is reported only when the replies to the earlier ones have been sent.
+ * reported, and the signal is reported only after the replies to the earlier ones have been sent.
  */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     struct clearance clearance = agent_clearance();
@@ -171,7 +180,8 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     REPORT(status->polled_at, clearance.now);
 
     struct pollfd *signals = polled_count > 0 && positions[0] == 0 ? &polled[0] : &(struct pollfd) {0};
-    if (signal_at != 0 && held_since != 0 && clearance.now - signal_at < MAX_SIGNAL_DELAY) {
+    held_at = held_since != 0 ? clearance.now : held_at;
+    if (signal_at != 0 && clearance.now - held_at < READING_TIME && clearance.now - signal_at < MAX_SIGNAL_DELAY) {
         signals->fd = -1;
     }
 

@@ -363,6 +363,9 @@ static void signal_and_new_requests_wait_until_the_held_replies_are_sent(void) {
     CHECK(turn() == 0 && turn() == 0);
     ack(0, version);
     CHECK(got(client, "reply:1") && client->revents == POLLOUT);
+    test_time += READING_TIME - 1;
+    CHECK(turn() == 0);
+    test_time++;
     CHECK(turn() == 1 && client->revents == 0); /* the signal alone */
     CHECK(accept(listeners[CLIENT], (struct sockaddr *) NULL, NULL) >= 0);
     CHECK(turn() == 1 && client->revents == POLLIN);
