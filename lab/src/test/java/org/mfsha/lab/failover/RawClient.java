@@ -42,7 +42,7 @@ final class RawClient implements AutoCloseable {
 
     private final PacketChannel channel;
     private final Map<Integer, Request> requests = new ConcurrentHashMap<>();
-    private volatile Optional<IOException> failure = Optional.empty();
+    private final CompletableFuture<IOException> failure = new CompletableFuture<>();
 
     /** A request that has been sent. Thread-safe. */
     final class Request {
@@ -63,7 +63,7 @@ final class RawClient implements AutoCloseable {
             try {
                 return succeeded.get(Cluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                throw new IOException("no reply to a request of type " + type + "; connection error: " + failure, e);
+                throw new IOException("no reply to a request of type " + type + "; connection error: " + failure(), e);
             }
         }
     }
@@ -108,6 +108,18 @@ final class RawClient implements AutoCloseable {
         return send(MKDIR, putRootUser(request).put((byte) 0)); // copysgid
     }
 
+    /** Creates a directory, and waits for the reply. Returns false if the connection ends without one. */
+    boolean mkdirUnlessClosed(String name) throws Exception {
+        Request request;
+        try {
+            request = mkdir(name);
+        } catch (IOException _) {
+            return false;
+        }
+        CompletableFuture.anyOf(request.succeeded, failure).get(Cluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return request.isAnswered();
+    }
+
     /** Looks up a name in the root directory. This writes no changelog entry. */
     Request lookup(String name) throws IOException {
         return send(LOOKUP, putRootUser(startRequest(name)));
@@ -115,7 +127,7 @@ final class RawClient implements AutoCloseable {
 
     /** Returns the error that has ended the connection, or empty if it is still open. */
     Optional<IOException> failure() {
-        return failure;
+        return Optional.ofNullable(failure.getNow(null));
     }
 
     /** Returns a buffer with {@code msgid:32 inode:32 name:NAME}. */
@@ -148,15 +160,19 @@ final class RawClient implements AutoCloseable {
     private void receive() {
         try {
             while (true) {
-                channel.send(Packet.empty(Packet.NOP));
-                channel.receive(KEEP_ALIVE_INTERVAL).ifPresent(this::record);
+                Optional<Packet> packet = channel.receive(KEEP_ALIVE_INTERVAL);
+                if (packet.isEmpty() || packet.get().type() == Packet.NOP) {
+                    channel.send(Packet.empty(Packet.NOP));
+                } else {
+                    record(packet.get());
+                }
             }
         } catch (IOException e) {
-            failure = Optional.of(e);
+            failure.complete(e);
         }
     }
 
-    /** Records a reply. Ignores keep-alives and notifications. */
+    /** Records a reply. Ignores notifications. */
     private void record(Packet packet) {
         if (packet.payload().length >= REFUSAL_BYTES) {
             Request request = requests.get(ByteBuffer.wrap(packet.payload()).getInt());

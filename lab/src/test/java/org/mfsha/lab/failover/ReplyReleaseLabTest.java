@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,9 @@ class ReplyReleaseLabTest extends SharedClusterTests {
     private static final Duration OBSERVATION_TIME = Duration.ofMillis(500);
 
     private static final int FLUSHES = 50;
+
+    /** A single reload often arrives at a moment at which no reply is held. */
+    private static final int EXPORT_CHANGES = 5;
 
     /** Spreads the requests over the flushes. */
     private static final Duration REQUEST_INTERVAL = Duration.ofMillis(10);
@@ -141,6 +145,45 @@ class ReplyReleaseLabTest extends SharedClusterTests {
             assertThat(request.await())
                     .as("success after replication has resumed")
                     .isTrue();
+        }
+    }
+
+    /**
+     * mfsmaster closes all connections of clients when the exports change. A mount then repeats its unanswered
+     * requests, and a mkdir that has already been executed would fail with {@code EEXIST}.
+     */
+    @Test
+    void executedRequestsAreAnsweredBeforeChangedExportsCloseTheConnection() throws Exception {
+        useMode("on");
+        for (int round = 0; round < EXPORT_CHANGES; round++) {
+            Files.writeString(
+                    cluster.lab().host(leader).etc("mfsexports.cfg"),
+                    "10.8.8." + round + " / ro\n",
+                    StandardOpenOption.APPEND);
+            RawClient writer = connect();
+            String unanswered;
+            try (var executor = Executors.newSingleThreadExecutor()) {
+                Future<Commands.Result> apply = executor.submit(() -> cluster.mfsha(leader, "apply"));
+                unanswered = createDirectoriesUntilClosed(writer);
+                assertThat(apply.get()).returns(0, Commands.Result::exit);
+            }
+            assertThat(connect().lookup(unanswered).await())
+                    .as("mfsmaster has executed the request that it has not answered")
+                    .isFalse();
+        }
+    }
+
+    /** Creates directories until mfsmaster closes the connection, and returns the name in the unanswered request. */
+    private String createDirectoriesUntilClosed(RawClient client) throws Exception {
+        long deadline = System.nanoTime() + Cluster.TIMEOUT.toNanos();
+        while (true) {
+            assertThat(deadline - System.nanoTime())
+                    .as("the time left for the reload")
+                    .isPositive();
+            String name = "directory" + ++names;
+            if (!client.mkdirUnlessClosed(name)) {
+                return name;
+            }
         }
     }
 
