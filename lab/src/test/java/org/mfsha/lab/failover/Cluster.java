@@ -203,6 +203,19 @@ public final class Cluster implements AutoCloseable {
                         && status.hasProblem(id, values));
     }
 
+    /** Starts an unmanaged mfsmaster on m1, two chunkservers and the agents, and waits until m1 can adopt it. */
+    public void startAwaitingAdoption() throws Exception {
+        var _ = StandaloneMaster.startOnVirtualIp(lab().host("m1"));
+        for (String host : List.of("cs1", "cs2", "m1", "m2", "w1")) {
+            lab().start(host);
+        }
+        awaitNotReady("m1", "m1", "awaiting-adoption");
+        awaitStatus(
+                "m1",
+                "that all nodes are reachable",
+                status -> status.nodes().stream().allMatch(AgentStatus.Node::reachable));
+    }
+
     /** Waits until the most important reason why a node cannot take over has an ID, and names the given values. */
     public void awaitNotReady(String host, String node, String id, String... values)
             throws IOException, InterruptedException, TimeoutException {

@@ -132,15 +132,7 @@ class SlowDeletionLabTest {
             Files.writeString(
                     candidate.etc("mfsmaster.cfg"), "REPLICATIONS_DELAY_INIT = 0\n", StandardOpenOption.APPEND);
         }
-        var _ = StandaloneMaster.startOnVirtualIp(lab.host("m1"));
-        for (String host : List.of("cs1", "cs2", "m1", "m2", "w1")) {
-            lab.start(host);
-        }
-        cluster.awaitNotReady("m1", "m1", "awaiting-adoption");
-        cluster.awaitStatus(
-                "m1",
-                "that all nodes are reachable",
-                status -> status.nodes().stream().allMatch(AgentStatus.Node::reachable));
+        cluster.startAwaitingAdoption();
     }
 
     @Test

@@ -30,7 +30,6 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
-import org.mfsha.lab.failover.StandaloneMaster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
@@ -275,15 +274,7 @@ class LostChunkCommandsLabTest {
         try (Cluster cluster = Cluster.prepare(Cluster.spec().withHosts(2, 1, 2, 1))) {
             Lab lab = cluster.lab();
             lab.restrictExports("secret"); // Allows the creation of a storage class.
-            var _ = StandaloneMaster.startOnVirtualIp(lab.host("m1"));
-            for (String host : List.of("cs1", "cs2", "m1", "m2", "w1")) {
-                lab.start(host);
-            }
-            cluster.awaitNotReady("m1", "m1", "awaiting-adoption");
-            cluster.awaitStatus(
-                    "m1",
-                    "that all nodes are reachable",
-                    status -> status.nodes().stream().allMatch(AgentStatus.Node::reachable));
+            cluster.startAwaitingAdoption();
             var operations = new Operations(cluster, 1);
             operations.startWithoutChunkservers("m1", "m1");
 
