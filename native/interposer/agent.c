@@ -95,6 +95,10 @@ static void map_pages(int control_fd, int status_fd) {
     STORE(status->end, no_status.end);
 }
 
+static bool names_standby(const struct subscription *message) {
+    return message->standby >= 0 && message->standby < MAX_STANDBYS;
+}
+
 static void subscribe(const struct subscription *message, int socket) {
     unsubscribe(message->standby);
     standbys[message->standby].subscribed = true;
@@ -106,8 +110,8 @@ static void subscribe(const struct subscription *message, int socket) {
 }
 
 /*
- * Handles one message from the agent. If mfsmaster has no free descriptor, the kernel discards a standby's socket. That
- * standby then appears to be late until the agent passes a new socket for it.
+ * Handles one message from the agent. If mfsmaster has no free descriptor, the kernel discards a standby's socket, and
+ * that standby appears to be late until the agent passes another one. So its old socket is closed first.
  */
 static void receive_message(void) {
     struct subscription message;
@@ -119,6 +123,9 @@ static void receive_message(void) {
     struct iovec part = {&message, sizeof message};
     struct msghdr envelope = {
         .msg_iov = &part, .msg_iovlen = 1, .msg_control = &attachment, .msg_controllen = sizeof attachment};
+    if (recv(channel, &message, sizeof message, MSG_PEEK | MSG_DONTWAIT) == sizeof message && names_standby(&message)) {
+        unsubscribe(message.standby);
+    }
     ssize_t length = recvmsg(channel, &envelope, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (length == 0) {
         agent_disconnect();
@@ -130,7 +137,7 @@ static void receive_message(void) {
     memcpy(fds, CMSG_DATA(&attachment.header), count * sizeof *fds);
     if (control == &no_control && count == 2) {
         map_pages(fds[0], fds[1]);
-    } else if (count == 1 && message.standby >= 0 && message.standby < MAX_STANDBYS) {
+    } else if (count == 1 && names_standby(&message)) {
         subscribe(&message, fds[--count]);
     }
     while (count > 0) {

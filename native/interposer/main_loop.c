@@ -46,8 +46,9 @@ static int64_t received_at;
 /* The time at which a signal has arrived that mfsmaster has not seen yet, or 0. */
 static int64_t signal_at;
 
-/* The last time at which a reply was held. */
-static int64_t held_at;
+/* Whether output is held for which a signal must wait, and the time at which the last such output was sent. */
+static bool has_awaited_output;
+static int64_t awaited_output_at;
 
 /*
  * Reads the acknowledgements if the main loop has not done so for a while. During a long operation, such as a snapshot,
@@ -139,6 +140,19 @@ static int report_held(struct pollfd *set, nfds_t held_count) {
 }
 
 /*
+ * Returns whether a signal has arrived that mfsmaster must not see yet. Output that begins well after the signal does
+ * not delay it, because the chunkservers may get a steady stream of commands, for example during a mass deletion.
+ */
+static bool must_delay_signal(int64_t held_since, int64_t now) {
+    const bool had_awaited_output = has_awaited_output;
+    has_awaited_output = held_since != 0 && (signal_at == 0 || held_since - signal_at < READING_TIME);
+    if (has_awaited_output || had_awaited_output) {
+        awaited_output_at = now;
+    }
+    return signal_at != 0 && now - awaited_output_at < READING_TIME && now - signal_at < MAX_SIGNAL_DELAY;
+}
+
+/*
  * Like poll, but may return 0 before the timeout. mfsmaster then only checks its timers.
  *
  * The first descriptor is the pipe of mfsmaster's signal handlers. A signal can make mfsmaster close its connections
@@ -180,8 +194,7 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     REPORT(status->polled_at, clearance.now);
 
     struct pollfd *signals = polled_count > 0 && positions[0] == 0 ? &polled[0] : &(struct pollfd) {0};
-    held_at = held_since != 0 ? clearance.now : held_at;
-    if (signal_at != 0 && clearance.now - held_at < READING_TIME && clearance.now - signal_at < MAX_SIGNAL_DELAY) {
+    if (must_delay_signal(held_since, clearance.now)) {
         signals->fd = -1;
     }
 

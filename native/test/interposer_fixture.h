@@ -177,7 +177,7 @@ static void set_condition(int64_t awaited, int64_t limit) {
 }
 
 /* Subscribes to a standby, with a new key and new ports. */
-static void subscribe_standby(int standby) {
+static void send_subscription(int standby) {
     int local = bound_socket(SOCK_DGRAM);
     close(standby_sockets[standby]);
     standby_sockets[standby] = bound_socket(SOCK_DGRAM);
@@ -186,6 +186,10 @@ static void subscribe_standby(int standby) {
     int result = control_subscribe(&agent, standby, INADDR_LOOPBACK, port_of(local), INADDR_LOOPBACK,
         port_of(standby_sockets[standby]), standby_keys[standby]);
     CHECK(result == 0 && close(local) == 0);
+}
+
+static void subscribe_standby(int standby) {
+    send_subscription(standby);
     deliver_agent_messages();
 }
 

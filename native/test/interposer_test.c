@@ -178,6 +178,18 @@ static void new_subscription_keeps_the_version_and_rejects_the_old_key(void) {
     CHECK(got(client, "reply:1"));
 }
 
+static void subscription_is_renewed_although_connections_use_all_descriptors(void) {
+    send_subscription(0);
+    CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit) {256, 256}) == 0);
+    while (dup(client->remote) >= 0) {
+    }
+    deliver_agent_messages();
+    int64_t version = log_entry();
+    offer(client, "reply:1");
+    ack(0, version);
+    CHECK(got(client, "reply:1"));
+}
+
 static void steady_stream_of_entries_does_not_starve_replies(void) {
     const int lag = 3 * MAX_MARKS;
     for (int i = 0; i < 200; i++) {
@@ -363,12 +375,28 @@ static void signal_and_new_requests_wait_until_the_held_replies_are_sent(void) {
     CHECK(turn() == 0 && turn() == 0);
     ack(0, version);
     CHECK(got(client, "reply:1") && client->revents == POLLOUT);
+    test_time += READING_TIME; /* Sending a large batch can take that long. */
+    CHECK(turn() == 0);
     test_time += READING_TIME - 1;
     CHECK(turn() == 0);
     test_time++;
     CHECK(turn() == 1 && client->revents == 0); /* the signal alone */
     CHECK(accept(listeners[CLIENT], (struct sockaddr *) NULL, NULL) >= 0);
     CHECK(turn() == 1 && client->revents == POLLIN);
+}
+
+static void signal_does_not_wait_for_a_steady_stream_of_later_commands(void) {
+    int64_t version = log_entry();
+    offer(server, "set_version:1");
+    raise_signal();
+    CHECK(turn() == 0);
+    const int64_t deadline = test_time + 3 * READING_TIME;
+    do {
+        CHECK((test_time += READING_TIME / 4) < deadline);
+        send_signed_ack(0, version, standby_keys[0]);
+        version = log_entry();
+        offer(server, "set_version:1");
+    } while (turn() < 2); /* until the signal is reported beside the chunkserver's connection */
 }
 
 static void signal_waits_for_at_most_a_second(void) {
@@ -703,6 +731,7 @@ int main(void) {
     RUN(forged_and_late_acknowledgements_are_ignored);
     RUN(voided_standby_counts_only_after_a_new_subscription_and_acknowledgement);
     RUN(new_subscription_keeps_the_version_and_rejects_the_old_key);
+    RUN(subscription_is_renewed_although_connections_use_all_descriptors);
     RUN(steady_stream_of_entries_does_not_starve_replies);
     RUN(metalogger_is_never_held_and_agent_waits_only_for_the_lease);
     RUN(held_reply_lets_poll_sleep_until_it_is_released);
@@ -717,6 +746,7 @@ int main(void) {
     RUN(keep_alives_and_releases_continue_during_a_long_operation);
     RUN(output_that_was_held_for_too_long_is_never_sent);
     RUN(signal_and_new_requests_wait_until_the_held_replies_are_sent);
+    RUN(signal_does_not_wait_for_a_steady_stream_of_later_commands);
     RUN(signal_waits_for_at_most_a_second);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
