@@ -21,7 +21,7 @@ x-node: &node
       CANDIDATES = m1@${MFSHA_NETWORK:-10.77.0}.11, m2@${MFSHA_NETWORK:-10.77.0}.12
       WITNESSES = w1@${MFSHA_NETWORK:-10.77.0}.21
       VIRTUAL_IP = ${MFSHA_NETWORK:-10.77.0}.100/24
-      # Keeps a leader from acknowledging changes after its container was paused.
+      # The default. With it, a takeover loses no change that a client has seen succeed, while the standby keeps up.
       SYNCHRONOUS = on
 
 x-candidate: &candidate
