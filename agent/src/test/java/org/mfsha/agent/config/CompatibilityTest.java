@@ -55,7 +55,7 @@ import tools.jackson.jr.ob.JSON;
  * does not produce with the classes that read them here.
  */
 @ParameterizedClass
-@ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0"})
+@ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", "0.4.0"})
 final class CompatibilityTest {
     private final Path release;
 
@@ -99,7 +99,7 @@ final class CompatibilityTest {
             String version = DurableFile.read(data.resolve(name)).orElseThrow().getFirst();
             assertThat(SharedConfig.generation(Long.parseLong(version))).isEqualTo(1);
         }
-        if (Files.exists(data.resolve("dissolved"))) { // These files are new in 0.3.0.
+        if (!release.endsWith("0.1.0") && !release.endsWith("0.2.0")) { // These files are new in 0.3.0.
             assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
             assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
             assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
