@@ -59,7 +59,7 @@ class HostDiskLabTest {
 
         for (Host host : List.of(lab.host("w1"), lab.host("w2"))) {
             assertThat(Files.getFileStore(host.var("")).type()).isEqualToIgnoringCase(type.name());
-            assertThat(host.var("log")).hasContent("synced");
+            assertOnlySyncedLine(host);
             assertThat(contentOrEmpty(host.var("new"))).doesNotContain("unsynced");
             assertThat(contentOrEmpty(host.var("rewritten"))).doesNotContain("unsynced");
         }
@@ -68,7 +68,15 @@ class HostDiskLabTest {
 
         lab.powerOn("w1");
         lab.powerOff("w3");
-        assertThat(bystander.var("log")).hasContent("synced");
+        assertOnlySyncedLine(bystander);
+    }
+
+    /**
+     * Zero bytes may follow that line. After an append within a file's last block, ext4's next periodic commit stores
+     * the new size, but not the data (fs/ext4/inode.c, ext4_da_should_update_i_disksize).
+     */
+    private static void assertOnlySyncedLine(Host host) {
+        assertThat(host.var("log")).content().matches("synced\\n\\x00*");
     }
 
     @Test
