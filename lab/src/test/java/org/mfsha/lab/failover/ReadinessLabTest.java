@@ -120,15 +120,19 @@ final class ReadinessLabTest extends SharedClusterTests {
 
         writeUnreplayableEntry("recovers");
 
+        awaitNewStandbyAfterRejection(before);
+        assertThat(killMaster().node()).isEqualTo(standby);
+    }
+
+    private void awaitNewStandbyAfterRejection(int logOffset) throws Exception {
         Await.until(
                 "a new standby after the rejection",
                 Cluster.TIMEOUT,
                 () -> cluster.log(standby)
-                        .substring(before)
+                        .substring(logOffset)
                         .matches(
                                 "(?s).*cannot replay changelog entry [0-9]+ \\(SETSCLASS.*hot standby is loaded at.*"));
         cluster.awaitHot(standby);
-        assertThat(killMaster().node()).isEqualTo(standby);
     }
 
     @Tag("long")
@@ -160,6 +164,11 @@ final class ReadinessLabTest extends SharedClusterTests {
 
         cluster.awaitLeaderAbove(epoch);
         assertThat(cluster.lab().mount("client2").resolve("after-the-entry")).exists();
+
+        // The other node is hot on its own files for a moment, until it replays the skipped entry.
+        int before = cluster.log(standby).length();
+        cluster.lab().start(standby);
+        awaitNewStandbyAfterRejection(before);
     }
 
     @Test
