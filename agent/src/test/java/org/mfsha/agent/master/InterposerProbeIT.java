@@ -64,8 +64,14 @@ final class InterposerProbeIT {
         assertThat(probeAfter(keepOpen + "; [ -S /proc/$$/fd/9 ] || exit 1")).isEmpty();
     }
 
+    /** The capability lets the user read the libraries of a checkout below /root, as it can read installed ones. */
     @ParameterizedTest
-    @ValueSource(strings = {"unset LD_PRELOAD", "set -- setpriv --reuid mfs --regid mfs --clear-groups \"$@\""})
+    @ValueSource(
+            strings = {
+                "unset LD_PRELOAD",
+                "set -- setpriv --reuid mfs --regid mfs --clear-groups"
+                        + " --inh-caps +dac_read_search --ambient-caps +dac_read_search \"$@\""
+            })
     void blamesScriptThatDropsTheLibraryOrThePrivileges(String command) throws Exception {
         assertFails(probeAfter(command), "drops LD_PRELOAD or root's privileges", "dynamically linked");
     }
