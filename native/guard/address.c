@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,12 +84,11 @@ int address_promote_secondaries(const struct address *address) {
 }
 
 /* The kernel processes the request inside send(), so the reply is available when send() returns. */
-static int await_reply(struct address *address) {
-    int64_t deadline = boot_nanos() + REQUEST_TIMEOUT_MILLIS * INT64_C(1000000);
+static int read_reply(struct address *address) {
     for (;;) {
         _Alignas(struct nlmsghdr) char buffer[4096];
         ssize_t length = recv(address->request_fd, buffer, sizeof buffer, 0);
-        if (length < 0 && errno != EAGAIN && errno != EINTR) {
+        if (length < 0) {
             return errno;
         }
         if (length >= (ssize_t) NLMSG_LENGTH(sizeof(struct nlmsgerr))) {
@@ -99,12 +97,6 @@ static int await_reply(struct address *address) {
                 return -((struct nlmsgerr *) NLMSG_DATA(header))->error;
             }
         }
-        int64_t remaining = (deadline - boot_nanos()) / 1000000;
-        if (remaining <= 0) {
-            return ETIMEDOUT;
-        }
-        struct pollfd ready = {.fd = address->request_fd, .events = POLLIN};
-        poll(&ready, 1, (int) remaining);
     }
 }
 
@@ -136,7 +128,7 @@ static int request(struct address *address, const struct virtual_ip *virtual_ip,
     if (sendto(address->request_fd, &message, length, 0, (struct sockaddr *) &kernel, sizeof kernel) < 0) {
         return errno;
     }
-    return await_reply(address);
+    return read_reply(address);
 }
 
 int address_add(struct address *address) {

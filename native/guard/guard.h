@@ -22,7 +22,6 @@
 
 /* Time allowed for mfsmaster's subprocesses (its changelog writer) to finish their files after it has exited. */
 #define HELPERS_GRACE_MILLIS 1000
-#define REQUEST_TIMEOUT_MILLIS 200
 /* Time after the lease expiry at which the deadline thread stops mfsmaster if the event loop has not done so. */
 #define DEADLINE_GRACE_NANOS INT64_C(3000000)
 

@@ -128,6 +128,11 @@ static void enforce_lease(struct guard *guard) {
 
 static bool acquire_address(struct guard *guard, int64_t lease) {
     arm_lease(guard, lease);
+    /* A command may have been delayed beyond its lease. The agent replies to the suspension with its newest lease. */
+    enforce_lease(guard);
+    if (guard->lease == 0) {
+        return false;
+    }
     guard->has_served = true;
     int error = address_check(guard->address.node_ip);
     if (error == 0) {
@@ -190,8 +195,6 @@ static void restore_address(struct guard *guard) {
 static void serve(struct guard *guard, int64_t lease) {
     if (guard->suspended) {
         send_event("error mfsmaster is suspended; send resume or kill");
-    } else if (lease <= boot_nanos()) {
-        send_event("error the lease has already expired");
     } else {
         int64_t previous = guard->lease;
         if (acquire_address(guard, lease < previous ? previous : lease)) {
@@ -229,8 +232,6 @@ static void shorten(struct guard *guard, int64_t lease) {
 static void resume(struct guard *guard, int64_t lease) {
     if (!guard->suspended) {
         send_event("error mfsmaster is not suspended");
-    } else if (lease <= boot_nanos()) {
-        send_event("error the lease has already expired");
     } else if (acquire_address(guard, lease)) {
         guard->suspended = false;
         enforce_lease(guard); /* the lease may have expired while the virtual IP was being added */
@@ -257,7 +258,6 @@ static void execute_without_argument(struct guard *guard, const char *command) {
         send_event("suspended command");
     } else if (strcmp(command, "reload") == 0) {
         child_signal(&guard->child, SIGHUP);
-        send_event("reloaded");
     } else if (strcmp(command, "open-gate") == 0) {
         child_open_gate(&guard->child);
     } else if (strcmp(command, "kill") == 0) {

@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -146,7 +147,7 @@ final class EmptyMaster implements AutoCloseable {
     }
 
     private void pause(String action) throws IOException, InterruptedException {
-        if (isSleeping()) {
+        if (ProcessState.of(process.pid()) == ProcessState.SLEEPING) {
             sleptNanos = System.nanoTime();
         }
         if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -159,14 +160,6 @@ final class EmptyMaster implements AutoCloseable {
             throw System.nanoTime() - sleptNanos < RECENT_NANOS
                     ? new IOException(message)
                     : new OverloadException("mfsmaster is too slow on this host: " + message);
-        }
-    }
-
-    private boolean isSleeping() {
-        try {
-            return Files.readString(Path.of("/proc/" + process.pid() + "/stat")).contains(") S ");
-        } catch (IOException _) {
-            return false; // The process has exited, which the caller reports.
         }
     }
 

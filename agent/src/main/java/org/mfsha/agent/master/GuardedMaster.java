@@ -11,16 +11,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.takeover.RejectedEntry;
@@ -40,10 +39,10 @@ public final class GuardedMaster implements AutoCloseable {
     private static final Duration OUTPUT_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(500));
 
     /**
-     * Shorter than the margin that voters wait after a lease expires (DRIFT_MARGIN_MILLIS, 50 by default). The guard
-     * has real-time priority.
+     * The time after which the agent removes the virtual IP in place of the guard. It is shorter than the margin that
+     * voters wait after a lease expires (DRIFT_MARGIN_MILLIS, 50 by default).
      */
-    private static final Duration SUSPEND_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(40));
+    private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
 
     private static final String ADDRESS_MISSING_MESSAGE =
             "this host has lost its node address or could not restore the virtual IP; mfsmaster is suspended"
@@ -68,10 +67,12 @@ public final class GuardedMaster implements AutoCloseable {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Void>> pendingShortens = new ConcurrentHashMap<>();
     private final VirtualIpRemover virtualIpRemover;
-    private final Duration suspendTimeout;
     private volatile Runnable suspendListener = () -> {};
     private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
-    private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
+
+    /** Complete from the guard's report of a suspension until it reports that it has added the virtual IP again. */
+    private volatile CompletableFuture<Void> guardSuspended = new CompletableFuture<>();
+
     private volatile boolean addressMissing;
     private volatile boolean saveRequested;
     private final MasterOutput output = new MasterOutput();
@@ -83,10 +84,8 @@ public final class GuardedMaster implements AutoCloseable {
         void remove() throws IOException, InterruptedException;
     }
 
-    private GuardedMaster(
-            Process guard, Interposer interposer, VirtualIpRemover virtualIpRemover, Duration suspendTimeout) {
+    private GuardedMaster(Process guard, Interposer interposer, VirtualIpRemover virtualIpRemover) {
         this.interposer = interposer;
-        this.suspendTimeout = suspendTimeout;
         this.guard = guard;
         this.virtualIpRemover = virtualIpRemover;
         this.commands = guard.getOutputStream();
@@ -97,20 +96,10 @@ public final class GuardedMaster implements AutoCloseable {
      *
      * @param interposer the interposer that was added to the guard's environment; it is closed with mfsmaster
      * @param log the file that mfsmaster's output is appended to
-     * @param virtualIpRemover removes the virtual IP if the guard itself is killed
+     * @param virtualIpRemover removes the virtual IP if the guard is killed or late
      */
     static GuardedMaster attach(Process guard, Interposer interposer, Path log, VirtualIpRemover virtualIpRemover) {
-        return attach(guard, interposer, log, virtualIpRemover, SUSPEND_TIMEOUT);
-    }
-
-    /** Takes control of a guard, with a custom timeout for {@link #suspend}. */
-    static GuardedMaster attach(
-            Process guard,
-            Interposer interposer,
-            Path log,
-            VirtualIpRemover virtualIpRemover,
-            Duration suspendTimeout) {
-        var master = new GuardedMaster(guard, interposer, virtualIpRemover, suspendTimeout);
+        var master = new GuardedMaster(guard, interposer, virtualIpRemover);
         Workers.start("guard-events", master::readEvents);
         Workers.start("mfsmaster-log", () -> master.readLog(new MasterLog(log, MAX_LOG_BYTES)));
         return master;
@@ -138,9 +127,7 @@ public final class GuardedMaster implements AutoCloseable {
      * Returns the CPU time that mfsmaster has used, with a resolution of 10 ms, or zero if the process does not exist.
      */
     public Duration cpuTime() {
-        return Optional.of(pid)
-                .filter(future -> future.isDone() && !future.isCompletedExceptionally())
-                .flatMap(future -> ProcessHandle.of(future.join()))
+        return masterProcess
                 .flatMap(process -> process.info().totalCpuDuration())
                 .orElse(Duration.ZERO);
     }
@@ -244,28 +231,37 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
-     * Suspends mfsmaster and removes the virtual IP. Another node may start serving soon, so mfsmaster and the
-     * guard are killed if the guard does not acknowledge the command promptly.
+     * Suspends mfsmaster and removes the virtual IP. Another node may start serving soon, so this does not rely on the
+     * guard: the agent sends SIGSTOP too, and removes the virtual IP if the guard is late. Nothing is killed, because a
+     * delay on an overloaded host must not cost a load of the metadata. Call {@link #resume} from the same thread.
      *
-     * @return a future that completes when mfsmaster is no longer executing
+     * @return a future that completes when the guard has confirmed the suspension, or after 40 ms
      */
     public CompletableFuture<Void> suspend() {
-        var acknowledged = new CompletableFuture<Void>();
-        pendingSuspends.add(acknowledged);
         interposer.shortenLease(0);
         sendCommand("suspend");
-        return CompletableFuture.anyOf(acknowledged, exited)
-                .orTimeout(suspendTimeout.toNanos(), TimeUnit.NANOSECONDS)
+        masterProcess.ifPresent(this::stop);
+        return CompletableFuture.anyOf(guardSuspended, exited)
+                .orTimeout(SUSPEND_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .handle((_, error) -> {
                     if (error instanceof TimeoutException) {
-                        LOG.log(
-                                Level.ERROR,
-                                "the guard did not acknowledge the suspend command in "
-                                        + "time; killing the guard and its mfsmaster");
-                        killWithGuard();
+                        LOG.log(Level.WARNING, "the guard is late to suspend mfsmaster; the agent does it instead");
+                        // If mfsmaster has been resumed by then, the guard adds the address again.
+                        Workers.start("remove-virtual-ip", this::removeVirtualIp);
                     }
                     return null;
                 });
+    }
+
+    private void stop(ProcessHandle master) {
+        try (PinnedProcess pinned = PinnedProcess.of(master.pid()).orElse(null)) {
+            if (pinned != null && master.isAlive()) { // isAlive is false for another process with the same ID.
+                pinned.stop();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not suspend mfsmaster; killing it: {0}", Failures.message(e));
+            killWithGuard();
+        }
     }
 
     /** Resumes a suspended mfsmaster with a new lease deadline. */
@@ -363,6 +359,7 @@ public final class GuardedMaster implements AutoCloseable {
                 switch (fields[0]) {
                     case "started" -> onStarted(Long.parseLong(fields[1]));
                     case "serving" -> {
+                        guardSuspended = new CompletableFuture<>();
                         addressMissing = false;
                         virtualIpAdded.complete(null);
                     }
@@ -426,14 +423,14 @@ public final class GuardedMaster implements AutoCloseable {
                             + "kill that mfsmaster if it is still running: {0}",
                     Failures.message(e));
         }
+        removeVirtualIp();
+    }
+
+    private void removeVirtualIp() {
         try {
             virtualIpRemover.remove();
         } catch (IOException e) {
-            LOG.log(
-                    Level.ERROR,
-                    "could not remove the virtual IP after the guard exited; "
-                            + "it may still be assigned to this host: {0}",
-                    Failures.message(e));
+            LOG.log(Level.ERROR, "could not remove the virtual IP from this host: {0}", Failures.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -454,9 +451,7 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     private void onSuspended(String line) {
-        for (var waiting = pendingSuspends.poll(); waiting != null; waiting = pendingSuspends.poll()) {
-            waiting.complete(null);
-        }
+        guardSuspended.complete(null);
         LOG.log(Level.WARNING, "guard: {0}", line);
         if (line.startsWith("suspended lease")) {
             suspendListener.run();
@@ -465,7 +460,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     private void onError(String line) {
         LOG.log(Level.ERROR, "guard: {0}", line);
-        if (line.contains("cannot add") || line.contains("already expired") || line.contains("suspended")) {
+        if (line.contains("cannot add") || line.contains("suspended")) {
             virtualIpAdded.completeExceptionally(new IOException("guard: " + line));
         }
     }

@@ -9,18 +9,18 @@ import org.mfsha.agent.master.MasterProgram.BinaryStamp;
 import org.mfsha.agent.workers.Failures;
 
 /**
- * Remembers the result of the {@link InterposerProbe} until the mfsmaster program changes.
+ * Remembers the latest result of the {@link InterposerProbe} for the installed mfsmaster program.
  *
- * <p>After an inconclusive test, the library is used. The host is then the likely cause, and a leader cannot load the
- * library later. The test is reported as pending until a {@linkplain #repeatIfPending repetition} passes. Thread-safe.
+ * <p>If the first test is inconclusive, the library is used. The host is then the likely cause, and a leader cannot
+ * load the library later. The test is reported as pending until a {@linkplain #test repetition} passes. Thread-safe.
  */
 public final class InterposerVerdict {
     private static final Logger LOG = System.getLogger(InterposerVerdict.class.getName());
 
     private final MasterProgram program;
     private final SelfTest selfTest;
-    private Optional<BinaryStamp> tested = Optional.empty();
-    private Optional<Failure> failure = Optional.empty();
+    private volatile Optional<BinaryStamp> tested = Optional.empty();
+    private volatile Optional<Failure> failure = Optional.empty();
     private volatile Optional<String> pending = Optional.empty();
 
     /** See {@link InterposerProbe#run}. */
@@ -34,33 +34,35 @@ public final class InterposerVerdict {
     }
 
     /** Returns why a new mfsmaster must run without the library. Runs the self-test first if the program is new. */
-    synchronized Optional<Failure> failure() throws IOException, InterruptedException {
+    Optional<Failure> failure() throws IOException, InterruptedException {
         Optional<BinaryStamp> stamp = Optional.of(program.stamp());
         if (!stamp.equals(tested)) {
-            failure = Optional.empty();
-            pending = Optional.empty();
-            runSelfTest();
-            tested = stamp;
+            synchronized (this) {
+                failure = Optional.empty();
+                pending = Optional.empty();
+                test();
+                tested = stamp;
+            }
         }
         return failure;
     }
 
-    /** Repeats an inconclusive self-test. Blocks while it runs. */
-    public synchronized void repeatIfPending() throws InterruptedException {
-        if (pending.isPresent() && failure.isEmpty()) {
-            runSelfTest();
-            // A running mfsmaster keeps the library, so this remains a problem.
-            failure.ifPresent(found -> pending = Optional.of(found.cause() + "; restart the agent"));
-        }
+    /** Returns whether the latest self-test has failed or was inconclusive. Does not block. */
+    public boolean needsRepetition() {
+        return failure.isPresent() || pending.isPresent();
     }
 
-    private void runSelfTest() throws InterruptedException {
+    /** Runs the self-test, which can take many seconds. An inconclusive one does not replace an earlier failure. */
+    public synchronized void test() throws InterruptedException {
         try {
             failure = selfTest.run();
-            pending = Optional.empty();
+            // While a test was pending, mfsmaster has been started with the library. A failure remains a problem.
+            pending = pending.flatMap(_ -> failure).map(found -> found.cause() + "; restart the agent");
         } catch (IOException e) {
-            pending = Optional.of(Failures.message(e));
-            LOG.log(Level.WARNING, "{0}", problem().orElseThrow());
+            if (!needsRepetition()) {
+                pending = Optional.of(Failures.message(e));
+                LOG.log(Level.WARNING, "{0}", problem().orElseThrow());
+            }
         }
     }
 

@@ -48,8 +48,9 @@ public final class MasterProgram {
     }
 
     /**
-     * Returns the first line that {@code mfsmaster -v} prints, or an empty string if the command times out or prints
-     * nothing.
+     * Returns the first line that {@code mfsmaster -v} prints, or an empty string if it prints nothing.
+     *
+     * @throws IOException if the command fails or times out, which may be temporary
      */
     public static String version(Path program) throws IOException {
         Process process = new ProcessBuilder(program.toString(), "-v")
@@ -58,10 +59,13 @@ public final class MasterProgram {
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                return "";
+                throw new IOException("`" + program + " -v` did not finish within " + TIMEOUT_SECONDS + " s");
             }
             // The output is one line and fits into the pipe, so the process can exit before it is read.
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+            if (process.exitValue() != 0) {
+                throw new IOException("`" + program + " -v` failed: " + output.strip());
+            }
             return output.strip().lines().findFirst().orElse("");
         } catch (InterruptedException e) {
             process.destroyForcibly();

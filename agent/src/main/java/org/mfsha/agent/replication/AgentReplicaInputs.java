@@ -15,6 +15,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.ReplicaCoordinator;
 import org.mfsha.core.replica.ReplicaInputs;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /** Supplies the facts that the core's {@link ReplicaCoordinator} bases its decisions on. */
 final class AgentReplicaInputs implements ReplicaInputs {
@@ -77,9 +78,18 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     @Override
-    public boolean needsInstalledMaster() {
-        return builder.runningTooOldReason(shared).isPresent()
-                && builder.versions(shared).isReplaced();
+    public boolean standbyNeedsRestart() {
+        boolean tooOld = builder.runningTooOldReason(shared).isPresent();
+        return (tooOld && builder.versions(shared).isReplaced())
+                || shared.state.ifHot().filter(this::isBlockedUntilReplaced).isPresent();
+    }
+
+    /** Strict mode needs the interposer, and the usual replacement of a standby needs a leader to download from. */
+    private boolean isBlockedUntilReplaced(Standby standby) {
+        return standby.isSuperseded()
+                && standby.lacksInterposer()
+                && config.get().synchronous() == SynchronousStandbys.Mode.STRICT
+                && cluster.peers().leaderPosition().isEmpty();
     }
 
     @Override

@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -19,25 +17,9 @@ import org.mfsha.moosefs.wire.MooseVersion;
  */
 record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
     private static final Logger LOG = System.getLogger(FormatExaminer.class.getName());
-    private static final long INTERVAL_SECONDS = 1;
-    private static final long RETRY_SECONDS = 60;
-
-    /** Checks the versions periodically in the background, until the agent fails. */
-    void start() {
-        Workers.startVirtual("metadata-format", () -> {
-            try {
-                long seconds = INTERVAL_SECONDS;
-                while (!cluster.failed().await(seconds, TimeUnit.SECONDS)) {
-                    seconds = examineIfNeeded() ? INTERVAL_SECONDS : RETRY_SECONDS;
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
-    }
 
     /** Determines the format if it is unknown and a peer runs another version. Returns false if that has failed. */
-    private boolean examineIfNeeded() throws InterruptedException {
+    boolean examineIfNeeded() throws InterruptedException {
         Optional<MasterRelease> installed = launcher.installedRelease();
         if (installed.isEmpty() || installed.get().format().isPresent() || !differsFromPeer(installed.get())) {
             return true;

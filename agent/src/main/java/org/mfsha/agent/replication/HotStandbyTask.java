@@ -1,31 +1,26 @@
 package org.mfsha.agent.replication;
 
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.workers.Workers;
 
 /** Periodic background work that is needed only while this node has a hot standby. */
 interface HotStandbyTask {
-    long INTERVAL_SECONDS = 15;
+    Duration INTERVAL = Duration.ofSeconds(15);
 
     /** Runs the task once. It may block, because each task has its own thread. */
     void run(Standby standby) throws InterruptedException;
 
     /** Repeats the task until the agent fails. */
     default void start(String name, SharedState shared, Cluster cluster) {
-        Workers.startVirtual(name, () -> {
-            try {
-                while (!cluster.failed().await(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-                    Optional<Standby> standby = shared.state.ifHot();
-                    if (standby.isPresent()) {
-                        run(standby.get());
-                    }
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+        Workers.startPeriodic(name, INTERVAL, cluster.failed(), () -> {
+            Optional<Standby> standby = shared.state.ifHot();
+            if (standby.isPresent()) {
+                run(standby.get());
             }
+            return true;
         });
     }
 }

@@ -4,9 +4,8 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Limits how often the leader saves its metadata and the standby reloads it in order to correct the standby's real
- * sizes. The real size of a file includes all its copies. Users can make these sizes outdated at any rate. Times are
- * nanoseconds of a monotonic clock. Not thread-safe.
+ * Limits how often a standby is reloaded for a cause that can recur at any rate, such as outdated real sizes of files.
+ * Times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class ReloadLimit {
     /**

@@ -270,7 +270,10 @@ public final class ReplicaController
             throw new IOException("interrupted while scanning the replicas on disk", e);
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
-        new FormatExaminer(launcher, cluster).start();
+        var formats = new FormatExaminer(launcher, cluster);
+        Workers.startPeriodic("metadata-format", CHECK_INTERVAL, cluster.failed(), formats::examineIfNeeded);
+        var repair = new InterposerRepair(launcher.interposerVerdict(), shared, new ReloadLimit());
+        Workers.startPeriodic("self-test", CHECK_INTERVAL, cluster.failed(), repair::attempt);
         new SessionListPoller(config).start("session-list", shared, cluster);
         new RealSizeRefresher(shared, cluster, launcher.saveRequest(), unmanagedMaster)
                 .start("real-sizes", shared, cluster);
@@ -510,9 +513,7 @@ public final class ReplicaController
 
     /** Returns why the standby could not keep the promise of strict mode as the leader. */
     private Optional<String> strictModeBlocker() {
-        Optional<String> inactive = shared.state
-                .ifHot()
-                .flatMap(standby -> standby.master().interposer().problem());
+        Optional<Standby> inactive = shared.state.ifHot().filter(Standby::lacksInterposer);
         return inactive.isPresent() && config.synchronous() == SynchronousStandbys.Mode.STRICT
                 ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
                         + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")

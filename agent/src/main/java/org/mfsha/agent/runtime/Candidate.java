@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.hooks.HookService;
@@ -47,7 +46,6 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.master.InterposerVerdict;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.ChartsSync;
 import org.mfsha.agent.replication.OutdatedFilesMonitor;
@@ -73,7 +71,6 @@ import org.mfsha.core.replica.SynchronousStandbys;
 final class Candidate implements LocalNode {
     private static final Logger LOG = System.getLogger(Candidate.class.getName());
     private static final Duration VIRTUAL_IP_CHECK_INTERVAL = Duration.ofSeconds(3);
-    private static final long SELF_TEST_RETRY_MINUTES = 5;
 
     private final Config config;
     private final Cluster cluster;
@@ -85,7 +82,6 @@ final class Candidate implements LocalNode {
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
     private final Dissolution dissolution;
-    private final InterposerVerdict interposerVerdict;
     private final ReplicaController replica;
     private final ConfigSync configSync;
     private final ChartsSync charts;
@@ -116,7 +112,6 @@ final class Candidate implements LocalNode {
         this.unmanagedMaster = new UnmanagedMaster(config);
         var launcher = new MasterLauncher(
                 config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
-        this.interposerVerdict = launcher.interposerVerdict();
         var store = new ReplicaDirStore(dataPath, launcher.ownership());
         unmanagedMaster.detect(store, newMember);
         this.outdatedFiles = new OutdatedFilesMonitor(
@@ -237,17 +232,6 @@ final class Candidate implements LocalNode {
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);
         Workers.startOptional("virtual-ip-monitor", Workers.Priority.INHERITED, this::monitorVirtualIp);
-        Workers.startVirtual("self-test", this::repeatPendingSelfTest);
-    }
-
-    private void repeatPendingSelfTest() {
-        try {
-            while (!cluster.failed().await(SELF_TEST_RETRY_MINUTES, TimeUnit.MINUTES)) {
-                interposerVerdict.repeatIfPending();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private void monitorVirtualIp() {

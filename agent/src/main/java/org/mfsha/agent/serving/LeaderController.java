@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
@@ -27,6 +30,7 @@ import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -76,6 +80,9 @@ public final class LeaderController {
 
     /** Empty while this node is not the leader. The core thread writes it, and the takeover reads it. */
     private final AtomicReference<Optional<Lease>> lease = new AtomicReference<>(Optional.empty());
+
+    /** Wakes a takeover that waits for a change of {@link #lease}. */
+    private final BlockingQueue<Boolean> leaseChanged = new ArrayBlockingQueue<>(1);
 
     /** The mfsmaster that is being promoted or is serving. */
     private volatile Optional<GuardedMaster> process = Optional.empty();
@@ -347,6 +354,11 @@ public final class LeaderController {
             }
 
             @Override
+            public boolean awaitChange(Duration timeout) throws InterruptedException {
+                return leaseOf(epoch).isPresent() && leaseChanged.poll(timeout.toNanos(), TimeUnit.NANOSECONDS) != null;
+            }
+
+            @Override
             public void onGuardArmed() {
                 guardArmed = true;
             }
@@ -356,6 +368,7 @@ public final class LeaderController {
     /** Changes the expiry of the lease, if this node is the leader. */
     private void updateLease(LongUnaryOperator change) {
         lease.updateAndGet(current -> current.map(old -> new Lease(old.epoch(), change.applyAsLong(old.untilNanos()))));
+        leaseChanged.offer(true);
     }
 
     private Optional<GuardedMaster> armedProcess() {
@@ -382,8 +395,7 @@ public final class LeaderController {
     /** Immediately suspends mfsmaster and removes the virtual IP. */
     public void suspend() {
         virtualIp.stopAnnouncing();
-        Optional<CompletableFuture<Void>> suspended =
-                process.flatMap(master -> guardArmed ? Optional.of(master.suspend()) : Optional.empty());
+        Optional<CompletableFuture<Void>> suspended = armedProcess().map(GuardedMaster::suspend);
         thread.run("record that mfsmaster is suspended", () -> {
             suspended.ifPresent(CompletableFuture::join);
             replica.activeMaster().ifPresent(ActiveMaster::onSuspended);
@@ -460,7 +472,8 @@ public final class LeaderController {
     /** Kills a hung mfsmaster. Its exit is reported to the core like any other. */
     public void killHungMaster(String reason) {
         LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
-        process.ifPresent(GuardedMaster::kill);
+        // Unlike a kill command, closing also ends a guard that hangs too.
+        process.ifPresent(master -> Workers.start("kill-mfsmaster", master::close));
     }
 
     /** Kills mfsmaster immediately. Its files remain on disk and are used to build a new standby. */
@@ -502,6 +515,7 @@ public final class LeaderController {
     /** Ends the leadership, and immediately kills the serving mfsmaster and removes the virtual IP. */
     public void killNow() {
         lease.set(Optional.empty());
+        leaseChanged.offer(true);
         Optional<GuardedMaster> master = process;
         forgetProcess();
         master.ifPresent(this::kill);

@@ -29,7 +29,6 @@ public final class Takeover {
     private static final Logger LOG = System.getLogger(Takeover.class.getName());
     private static final long MILLIS_PER_SECOND = 1_000;
     private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
-    private static final Duration VIRTUAL_IP_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(1));
 
     private final VirtualIp virtualIp;
     private final Duration startTimeout;
@@ -39,7 +38,8 @@ public final class Takeover {
      * Prepares a takeover.
      *
      * @param virtualIp the virtual IP
-     * @param startTimeout how long mfsmaster may neither listen nor use the CPU after the gate is opened
+     * @param startTimeout how long mfsmaster may neither listen nor use the CPU after the gate is opened; also
+     *     limits the waits for the lease and for the virtual IP
      * @param lost the entries of the previous master that the standby lacks
      */
     public Takeover(VirtualIp virtualIp, Duration startTimeout, LostTail lost) {
@@ -63,6 +63,11 @@ public final class Takeover {
     public interface Lease {
         /** Returns the current lease expiry on {@code CLOCK_BOOTTIME}. */
         long expiryNanos();
+
+        /** Waits until the expiry may have changed. Returns false on timeout, or if no renewal can follow. */
+        default boolean awaitChange(Duration timeout) throws InterruptedException {
+            return false;
+        }
 
         /**
          * Called when the guard has started to enforce the lease. Later renewals must be sent directly to the guard.
@@ -98,10 +103,12 @@ public final class Takeover {
             // mfsmaster fails to bind.
             throw new IOException(inUse.get());
         }
-        if (lease.expiryNanos() <= BootClock.nanos()) {
-            // Another node may be the leader by now, and would have to be informed that nothing was served in this
-            // epoch.
-            throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());
+        // Without a lease, another node may be the leader, and would have to be informed that nothing was served in
+        // this epoch. On an overloaded host, a renewal usually follows, and saves a load of the metadata.
+        while (lease.expiryNanos() <= BootClock.nanos()) {
+            if (!lease.awaitChange(startTimeout)) {
+                throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());
+            }
         }
         standby.requireReservableInodes(lost);
         TakeoverMarker marker = standby.takeoverMarker();
@@ -118,7 +125,7 @@ public final class Takeover {
 
         standby.master().serve(lease.expiryNanos());
         lease.onGuardArmed();
-        standby.master().awaitVirtualIp(VIRTUAL_IP_TIMEOUT);
+        standby.master().awaitVirtualIp(Timeouts.longerInTests(startTimeout));
         phases.endPhase("add-virtual-ip");
 
         TakeoverEntries.Plan plan =

@@ -4,6 +4,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
@@ -47,6 +48,12 @@ public final class Workers {
         OptionalTaskFailure(Throwable cause) {
             super(cause);
         }
+    }
+
+    /** A task for {@link #startPeriodic}. */
+    public interface PeriodicTask {
+        /** Runs the task once, and returns whether it has succeeded. It may block. */
+        boolean run() throws InterruptedException;
     }
 
     private static final Duration FIRST_RESTART_DELAY = Duration.ofSeconds(1);
@@ -105,6 +112,23 @@ public final class Workers {
     /** Starts a virtual thread. */
     public static Thread startVirtual(String name, Runnable task) {
         return Thread.ofVirtual().name(name).start(task);
+    }
+
+    /**
+     * Starts a virtual thread that runs a task after each interval, until {@code stop} is counted down. While the task
+     * does not succeed, the interval doubles, up to one minute.
+     */
+    public static void startPeriodic(String name, Duration interval, CountDownLatch stop, PeriodicTask task) {
+        startVirtual(name, () -> {
+            try {
+                long millis = interval.toMillis();
+                while (!stop.await(millis, TimeUnit.MILLISECONDS)) {
+                    millis = task.run() ? interval.toMillis() : Math.min(2 * millis, MAX_RESTART_DELAY.toMillis());
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     /** Returns a factory of platform threads. A thread that cannot change its priority logs a warning and runs. */

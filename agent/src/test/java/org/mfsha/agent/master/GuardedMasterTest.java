@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.ProcessExit;
+import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;
 
 /**
@@ -21,6 +23,9 @@ import org.mfsha.linux.net.Interposer;
  */
 @Timeout(60)
 class GuardedMasterTest {
+    private static final String START_MASTER = "sleep 1000 >/dev/null 2>&1 & echo started $!; ";
+    private static final String EXIT_AT_NEXT_COMMAND = "read command; kill -9 $!; echo exited code 3";
+
     @TempDir
     private Path directory;
 
@@ -81,42 +86,65 @@ class GuardedMasterTest {
     }
 
     @Test
-    void killsGuardThatDoesNotAcknowledgeSuspendInTime() throws Exception {
-        GuardedMaster master = start("echo started 2; read suspend; exec sleep 1000");
-        master.suspend().get(30, TimeUnit.SECONDS);
+    void suspendsMasterAndRemovesVirtualIpWithoutKillingIfGuardIsLate() throws Exception {
+        try (GuardedMaster master = start(START_MASTER + "read suspend; " + EXIT_AT_NEXT_COMMAND)) {
+            long pid = master.awaitPid(Duration.ofSeconds(30));
 
-        assertThat(master.exited().get(30, TimeUnit.SECONDS)).isEqualTo("the guard exited without reporting a reason");
-    }
-
-    /** The script stands for a guard whose death does not kill its child, as while it is blocked in the kernel. */
-    @Test
-    void killsMasterDirectlyIfGuardDoesNotAcknowledgeSuspend() throws Exception {
-        GuardedMaster master = start("sleep 1000 >/dev/null 2>&1 & echo started $!; exec sleep 1000");
-        long pid = master.awaitPid(Duration.ofSeconds(30));
-        Optional<ProcessHandle> child = ProcessHandle.of(pid);
-        try {
             master.suspend().get(30, TimeUnit.SECONDS);
 
-            assertThat(ProcessExit.await(pid, Duration.ofSeconds(10))).isTrue();
-        } finally {
-            child.ifPresent(ProcessHandle::destroyForcibly);
+            Await.until("the removal of the virtual IP", () -> removals.get() == 1);
+            Await.until("mfsmaster to be stopped", () -> ProcessState.of(pid) == ProcessState.STOPPED);
+            assertGuardIsRunning(master);
         }
     }
 
     @Test
-    void doesNotKillGuardThatAcknowledgesSuspend() throws Exception {
-        String script = "read suspend; echo suspended command; read more; echo exited code 3";
-        Process guard = new ProcessBuilder("sh", "-c", script).start();
-        try (GuardedMaster master = GuardedMaster.attach(
-                guard,
-                Interposer.inactive("unused"),
-                directory.resolve("log"),
-                removals::incrementAndGet,
-                Duration.ofSeconds(30))) {
-            master.suspend().get(30, TimeUnit.SECONDS);
-            master.reload();
+    void needsNoReplyToSuspendIfGuardHasReportedSuspension() throws Exception {
+        try (GuardedMaster master =
+                start(START_MASTER + "read go; echo suspended lease 1; read suspend; " + EXIT_AT_NEXT_COMMAND)) {
+            var reported = new CompletableFuture<Void>();
+            master.onGuardSuspended(() -> reported.complete(null));
+            master.reload(); // Any command lets the script continue.
+            reported.get(30, TimeUnit.SECONDS);
 
-            assertThat(master.exited().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster exited (code 3)");
+            master.suspend().get(30, TimeUnit.SECONDS);
+
+            assertGuardIsRunning(master);
+            assertThat(removals).hasValue(0);
+        }
+    }
+
+    @Test
+    void reportOfEarlierSuspensionDoesNotCountAfterGuardHasServedAgain() throws Exception {
+        try (GuardedMaster master =
+                start(START_MASTER + "echo suspended lease 1; echo serving; read suspend; " + EXIT_AT_NEXT_COMMAND)) {
+            master.awaitVirtualIp(Duration.ofSeconds(30));
+
+            master.suspend().get(30, TimeUnit.SECONDS);
+
+            Await.until("the removal of the virtual IP", () -> removals.get() == 1);
+        }
+    }
+
+    private static void assertGuardIsRunning(GuardedMaster master) throws Exception {
+        master.reload();
+        assertThat(master.exited().get(30, TimeUnit.SECONDS)).startsWith("mfsmaster exited (code 3)");
+    }
+
+    /** The script stands for a guard whose death does not kill its child, as while it is blocked in the kernel. */
+    @Test
+    void closeKillsMasterDirectlyIfGuardDoesNotRespond() throws Exception {
+        GuardedMaster master = start(START_MASTER + "exec sleep 1000");
+        long pid = master.awaitPid(Duration.ofSeconds(30));
+        Optional<ProcessHandle> child = ProcessHandle.of(pid);
+        try {
+            master.close();
+
+            assertThat(ProcessExit.await(pid, Duration.ofSeconds(10))).isTrue();
+            assertThat(master.exited().get(30, TimeUnit.SECONDS))
+                    .isEqualTo("the guard exited without reporting a reason");
+        } finally {
+            child.ifPresent(ProcessHandle::destroyForcibly);
         }
     }
 
@@ -143,7 +171,6 @@ class GuardedMasterTest {
                 new ProcessBuilder("sh", "-c", script).start(),
                 Interposer.inactive("unused"),
                 log,
-                removals::incrementAndGet,
-                Duration.ofMillis(40));
+                removals::incrementAndGet);
     }
 }

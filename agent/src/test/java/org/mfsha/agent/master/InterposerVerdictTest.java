@@ -40,7 +40,6 @@ final class InterposerVerdictTest {
     void testsEachProgramOnce() throws Exception {
         results.addAll(List.of(FAILS, PASSES));
         assertThat(verdict.failure()).contains(FAILURE);
-        verdict.repeatIfPending();
         assertThat(verdict.failure()).contains(FAILURE);
 
         Files.writeString(program, "upgraded");
@@ -54,21 +53,36 @@ final class InterposerVerdictTest {
     void usesLibraryAndReportsInconclusiveTestUntilRepetitionPasses() throws Exception {
         results.addAll(List.of(INCONCLUSIVE, INCONCLUSIVE, PASSES));
         assertThat(verdict.failure()).isEmpty();
-        verdict.repeatIfPending();
+        verdict.test();
         assertThat(verdict.problem().orElseThrow()).contains("port in use");
 
-        verdict.repeatIfPending();
+        verdict.test();
 
         assertThat(verdict.problem()).isEmpty();
     }
 
     @Test
+    void failureLastsOnlyUntilRepetitionPasses() throws Exception {
+        results.addAll(List.of(FAILS, INCONCLUSIVE, PASSES));
+        assertThat(verdict.failure()).contains(FAILURE);
+        verdict.test();
+        assertThat(verdict.failure()).contains(FAILURE);
+        assertThat(verdict.problem()).isEmpty();
+        assertThat(verdict.needsRepetition()).isTrue();
+
+        verdict.test();
+
+        assertThat(verdict.failure()).isEmpty();
+        assertThat(verdict.needsRepetition()).isFalse();
+    }
+
+    @Test
     void keepsReportingIfRepetitionFails() throws Exception {
-        results.addAll(List.of(INCONCLUSIVE, FAILS));
+        results.addAll(List.of(INCONCLUSIVE, FAILS, FAILS));
         assertThat(verdict.failure()).isEmpty();
 
-        verdict.repeatIfPending();
-        verdict.repeatIfPending();
+        verdict.test();
+        verdict.test();
 
         assertThat(verdict.problem().orElseThrow()).contains("other calls", "restart the agent");
         assertThat(verdict.failure()).contains(FAILURE);

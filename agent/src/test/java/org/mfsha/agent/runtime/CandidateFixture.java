@@ -111,6 +111,9 @@ final class CandidateFixture implements AutoCloseable {
     /** Whether mfsmaster reports that it is listening as soon as the gate opens. */
     volatile boolean masterStarts = true;
 
+    /** Whether the interposer's self-test passes. Even then, the fake mfsmaster does not load the library. */
+    volatile boolean selfTestPasses;
+
     private final Path root;
     private final ServerSocket metaloggerPort = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     private final int agentPort = freeUdpPort();
@@ -287,7 +290,9 @@ final class CandidateFixture implements AutoCloseable {
 
         @Override
         public Optional<InterposerProbe.Failure> run(InterposerProbe probe) {
-            return Optional.of(new InterposerProbe.Failure("mfsmaster is a fake", "use a real one"));
+            return selfTestPasses
+                    ? Optional.empty()
+                    : Optional.of(new InterposerProbe.Failure("mfsmaster is a fake", "use a real one"));
         }
 
         @Override

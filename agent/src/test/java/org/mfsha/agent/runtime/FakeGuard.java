@@ -144,13 +144,13 @@ final class FakeGuard extends Process {
         return Stream.empty();
     }
 
-    /**
-     * Returns a handle that ignores {@code destroyForcibly}. The agent calls it if a suspension is not confirmed within
-     * 40 ms, which a busy test machine cannot guarantee.
-     */
+    /** Returns a handle whose only method is {@code destroyForcibly}. */
     @Override
     public ProcessHandle toHandle() {
         return (ProcessHandle) Proxy.newProxyInstance(
-                FakeGuard.class.getClassLoader(), new Class<?>[] {ProcessHandle.class}, (_, _, _) -> true);
+                FakeGuard.class.getClassLoader(), new Class<?>[] {ProcessHandle.class}, (_, _, _) -> {
+                    destroy();
+                    return true;
+                });
     }
 }

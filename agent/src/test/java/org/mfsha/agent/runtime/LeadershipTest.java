@@ -225,6 +225,16 @@ final class LeadershipTest {
     }
 
     @Test
+    void reportsHungMasterAsLostEvenIfItsGuardIgnoresTheKill() throws Exception {
+        lead();
+        node.guard.onNext("kill", () -> {});
+
+        node.execute(new Action.KillMaster(2, "no reply"));
+
+        assertThat(node.nextEvent()).isInstanceOf(Event.MasterLost.class);
+    }
+
+    @Test
     void stopKillsMasterAndRebuildsStandbyWithAllEntries() throws Exception {
         lead();
         writeEntry(first);

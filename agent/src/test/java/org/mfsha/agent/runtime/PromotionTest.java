@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -212,8 +213,24 @@ final class PromotionTest {
     }
 
     @Test
-    void rollsBackIfLeaseHasExpired() throws Exception {
+    void continuesIfExpiredLeaseIsRenewed() throws Exception {
         start();
+        var takeoverThread = new CompletableFuture<Thread>();
+        node.calls.onNext("check ports", () -> takeoverThread.complete(Thread.currentThread()));
+        node.execute(new Action.StartServing(elected(2), BootClock.nanos() - 1, false));
+        Await.until("the takeover to wait", () -> takeoverThread.get().getState() == Thread.State.TIMED_WAITING);
+        assertThat(node.calls.guardCommands()).isEmpty();
+        assertThat(node.store.lineage(replicaDir)).isEqualTo(BEFORE);
+
+        node.execute(new Action.Resume(lease));
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.MasterListening(2));
+        assertThat(node.calls.guardCommands()).containsExactly("serve " + lease);
+    }
+
+    @Test
+    void rollsBackIfExpiredLeaseIsNotRenewed() throws Exception {
+        start(Settings.DEFAULT.withStartTimeoutMillis(100));
 
         node.execute(new Action.StartServing(elected(2), BootClock.nanos() - 1, false));
 

@@ -97,6 +97,18 @@ final class ReadinessTest {
     }
 
     @Test
+    void strictStandbyWithoutLeaderIsReloadedWhenFailedSelfTestPassesLater() throws Exception {
+        node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
+        FakeGuard first = node.guard;
+
+        node.selfTestPasses = true;
+
+        node.awaitProblem("mfsmaster has not loaded"); // The new standby was started with the library.
+        assertThat(first.isAlive()).isFalse();
+        assertThat(node.position()).isEqualTo(POSITION);
+    }
+
+    @Test
     void inactiveInterposerPreventsOnlyTheChangeToStrictMode() throws Exception {
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
         Config strict = node.cluster.members().config();

@@ -193,10 +193,9 @@ public final class ReplicaCoordinator {
                 leader.isEmpty() || usesLocalFiles(now)
                         ? new Step.BuildReplica(Step.Source.LOCAL_FILES, Optional.empty())
                         : buildFromOtherSource(leader, Optional.empty(), inputs);
-            // The standby's mfsmaster is too old to take over. Its files are kept for the newer mfsmaster, because
-            // there may be no leader to download from.
+            // The files are kept for the new mfsmaster, because there may be no leader to download from.
             case LocalData.Standby _
-            when inputs.needsInstalledMaster() -> new Step.Discard("a newer mfsmaster was installed", true);
+            when inputs.standbyNeedsRestart() -> new Step.Discard("only a new mfsmaster can take over", true);
             case LocalData.Standby standby when leader.isPresent() -> followLeader(leader.get(), standby, inputs);
             case LocalData.Standby standby -> followUnmanagedMaster(standby, inputs);
             case LocalData.Served _ -> new Step.NoChange();

@@ -22,8 +22,11 @@ public interface ReplicaInputs {
      */
     boolean isStandbyOutdated();
 
-    /** Returns whether the standby's mfsmaster is too old to take over, while the installed one is not. */
-    boolean needsInstalledMaster();
+    /**
+     * Returns whether the standby's mfsmaster cannot take over, while a newly started one could. For example, it is too
+     * old, and a newer one has been installed.
+     */
+    boolean standbyNeedsRestart();
 
     /** Returns whether the standby's metadata came from an unmanaged mfsmaster, which may have exited since. */
     boolean isFromUnmanagedMaster();

@@ -78,7 +78,7 @@ final class ReplicaCoordinatorTest {
         }
 
         @Override
-        public boolean needsInstalledMaster() {
+        public boolean standbyNeedsRestart() {
             return facts.contains(Fact.NEEDS_INSTALLED_MASTER);
         }
 
@@ -200,7 +200,7 @@ final class ReplicaCoordinatorTest {
         ReplicaInputs upgraded = given(Fact.LEADER_HAS_SERVED, Fact.STANDBY_IS_OUTDATED, Fact.NEEDS_INSTALLED_MASTER);
 
         assertThat(next(standby(8, 120, true), SECOND, upgraded))
-                .isEqualTo(new Discard("a newer mfsmaster was installed", true));
+                .isEqualTo(new Discard("only a new mfsmaster can take over", true));
         assertThat(next(files(EIGHT), SECOND, upgraded)).isEqualTo(build(Source.LOCAL_FILES));
     }
 

@@ -490,7 +490,7 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     @Override
-    public boolean needsInstalledMaster() {
+    public boolean standbyNeedsRestart() {
         return false;
     }
 

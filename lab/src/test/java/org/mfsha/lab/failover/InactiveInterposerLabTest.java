@@ -2,16 +2,22 @@ package org.mfsha.lab.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.control.AgentStatus;
 
-/** Tests a standby whose mfsmaster is started by a script that drops the interposer. */
+/** Tests a standby whose mfsmaster is started by a script that drops the interposer, or delays its self-test. */
 @Tag("long")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class InactiveInterposerLabTest extends SharedClusterTests {
     private static final String WITNESS = "w1";
     private static final String CAUSE = "drops LD_PRELOAD";
@@ -22,14 +28,52 @@ class InactiveInterposerLabTest extends SharedClusterTests {
                 Cluster.spec().withHosts(2, 1, 1, 1), prepared -> prepared.setOnCandidates("SYNCHRONOUS", "strict"));
     }
 
-    @Test
-    void standbyIsReportedAndTakesOverOnlyWithoutStrictMode() throws Exception {
-        Path script = directory.resolve("mfsmaster");
+    /** Makes a shell command precede each start of the standby's mfsmaster, until {@link #endFault}. */
+    private void stopStandbyAndInject(String command) throws Exception {
+        Path fault = Files.writeString(directory.resolve("fault"), command);
+        Path script = directory.resolve("mfsmaster-" + standby);
         Path program = MooseFs.selected().program("mfsmaster");
-        Files.writeString(script, "#!/bin/sh\nunset LD_PRELOAD\nexec " + program + " \"$@\"\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
         cluster.stopAgent(standby);
+        Files.writeString(script, "#!/bin/sh\n. " + fault + "\nexec " + program + " \"$@\"\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
         cluster.set(standby, "MASTER_PROGRAM", script.toString());
+    }
+
+    /** Leaves the script unchanged, because the agent tests a changed program anyway. */
+    private void endFault() throws IOException {
+        Files.writeString(directory.resolve("fault"), "");
+    }
+
+    @Test
+    void problemClearsSoonAfterSelfTestHasTimedOut() throws Exception {
+        stopStandbyAndInject("case $* in *self-test*) sleep 60 ;; esac");
+        cluster.lab().start(standby);
+        cluster.awaitProblem(standby, "check-failed", "interposer");
+
+        endFault();
+
+        cluster.awaitNoProblem(standby, "check-failed");
+    }
+
+    @Test
+    void standbyGetsInterposerWithoutRestartWhenCauseHasEnded() throws Exception {
+        stopStandbyAndInject("unset LD_PRELOAD");
+        cluster.lab().start(standby);
+        cluster.awaitNotReady(leader, standby, "interposer-inactive");
+
+        endFault();
+
+        cluster.awaitHot(standby);
+        cluster.lab().switchover(Optional.of(standby));
+        assertThat(cluster.awaitLeaderAbove(epoch)).returns(standby, AgentStatus::node);
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        cluster.awaitNoProblem(WITNESS, "interposer-inactive");
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // It leaves a leader without the interposer.
+    void standbyIsReportedAndTakesOverOnlyWithoutStrictMode() throws Exception {
+        stopStandbyAndInject("unset LD_PRELOAD");
         assertThat(cluster.mfsha(standby, "doctor").output()).contains("[interposer-inactive]", CAUSE);
 
         cluster.lab().start(standby);

@@ -6,12 +6,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.watch.ServingHosts;
 import org.mfsha.lab.watch.SplitBrainMonitor;
 
@@ -20,6 +24,9 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  * soon as there is a quorum again.
  */
 class QuorumLabTest extends SharedClusterTests {
+    private static final ProcessSelector GUARD = new ProcessSelector.Named("mfsha-guard");
+    private static final Duration LONGER_THAN_THE_LEASE = Duration.ofMillis(1_500);
+
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec().withHosts(2, 1, 0, 0));
@@ -57,10 +64,47 @@ class QuorumLabTest extends SharedClusterTests {
 
         cluster.lab().start("w1");
         assertThat(cluster.awaitLeaderAbove(0)).returns(leader, AgentStatus::node);
-        Await.until(
-                "the leader to resume serving",
+        awaitServing(leader);
+    }
+
+    /** On an overloaded host, the lease can lapse for a moment, and the guard can be late too. */
+    @Test
+    void sameMfsmasterResumesAfterLeaseHasLapsedWhileGuardWasStalled() throws Exception {
+        Lab lab = cluster.lab();
+        cluster.stopAgent(standby);
+        lab.freeze(leader, GUARD);
+        lab.cut("w1");
+
+        Await.until("the removal of the virtual IP", Cluster.TIMEOUT, () -> !lab.hasVirtualIp(leader));
+        HostProcess suspended = Await.value(
+                "a suspended mfsmaster",
                 Cluster.TIMEOUT,
-                () -> ServingHosts.among(cluster.lab(), cluster.candidates()).equals(List.of(leader)));
+                () -> lab.processes(leader, ProcessSelector.MFSMASTER).stream()
+                        .filter(process -> process.state() == 'T')
+                        .findAny());
+        lab.heal("w1");
+        cluster.awaitLeaderAbove(0);
+        Thread.sleep(LONGER_THAN_THE_LEASE); // The command to resume expires in the guard's pipe.
+        lab.thaw(leader, GUARD);
+
+        awaitServing(leader);
+        assertThat(lab.processes(leader, ProcessSelector.MFSMASTER))
+                .map(HostProcess::pid)
+                .contains(suspended.pid());
+    }
+
+    @Test
+    void takeoverSucceedsAlthoughGuardOfNewLeaderStallsForLongerThanLease() throws Exception {
+        int logged = cluster.log(standby).length();
+        cluster.lab().freeze(standby, GUARD);
+        cluster.lab().powerOff(leader);
+        Await.until("the election", Cluster.TIMEOUT, () -> cluster.log(standby).indexOf("elected leader", logged) >= 0);
+        Thread.sleep(LONGER_THAN_THE_LEASE);
+
+        cluster.lab().thaw(standby, GUARD);
+
+        awaitServing(standby);
+        assertThat(cluster.log(standby).substring(logged)).doesNotContain("takeover failed");
     }
 
     /** The takeover tests rely on {@link SplitBrainMonitor} to detect two masters. */
@@ -93,6 +137,13 @@ class QuorumLabTest extends SharedClusterTests {
                 node,
                 "that there is no leader for lack of a quorum",
                 status -> status.hasNoLeader("no-quorum", unreachable));
+    }
+
+    private void awaitServing(String node) throws Exception {
+        Await.until(
+                "only " + node + " to serve",
+                Cluster.TIMEOUT,
+                () -> ServingHosts.among(cluster.lab(), cluster.candidates()).equals(List.of(node)));
     }
 
     private void assertNoHostIsServing() throws IOException {

@@ -67,6 +67,7 @@ public final class Firewall implements AutoCloseable {
     private String hosted = "";
     private List<String> metaloggers = List.of();
     private OptionalInt metadataUser = OptionalInt.empty();
+    private boolean applyFailed;
     private boolean mayHaveHostedRules;
     private boolean hasOrphanRules;
     private String newOrphans = "";
@@ -177,15 +178,17 @@ public final class Firewall implements AutoCloseable {
         return name.substring(FAMILY.length());
     }
 
-    /** Returns whether the table still exists. If another program has flushed it, {@link #apply} restores it. */
+    /** Returns false if {@link #apply} must be repeated: it has failed, or another program has flushed the table. */
     public boolean isInstalled() throws IOException {
-        return Nft.hasChain(tableName(), "outgoing");
+        return !applyFailed && Nft.hasChain(tableName(), "outgoing");
     }
 
     /** Atomically installs exactly these optional rules, together with any pending settings. */
     public void apply(Set<Rule> rules) throws IOException {
         mayHaveHostedRules |= !hosted.isEmpty();
+        applyFailed = true;
         Nft.apply(tableScript(rules));
+        applyFailed = false;
         newOrphans = "";
         mayHaveHostedRules = !hosted.isEmpty();
     }

@@ -159,11 +159,18 @@ class GuardIT extends GuardFixture {
     }
 
     @Test
-    void rejectsServeWithExpiredLease() throws Exception {
+    void reportsSuspensionForServeOrResumeWithExpiredLease() throws Exception {
         try (Guard guard = Guard.start(network, SLEEP)) {
-            guard.sendLease("serve", -1);
-            assertThat(guard.nextEvent()).startsWith("error ");
-            assertThat(hasVirtualIp()).isFalse();
+            for (String command : List.of("serve", "resume")) {
+                guard.sendLease(command, -1);
+                assertThat(guard.nextEvent()).startsWith("suspended lease ");
+                guard.awaitChildStopped();
+                assertThat(hasVirtualIp()).isFalse();
+            }
+
+            guard.sendLease("resume", LONG_LEASE_MILLIS);
+            assertThat(guard.nextEvent()).isEqualTo("serving");
+            Await.until("the child is running", () -> !guard.childIsStopped());
         }
     }
 

@@ -1,6 +1,7 @@
 package org.mfsha.linux.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -73,6 +74,22 @@ class FirewallIT extends ConnectionFixture {
     void clientSeesServerCloseImmediatelyWithoutSuppressCloseRule() throws Exception {
         accepted.close();
         assertThat(clientReads()).isEqualTo("end");
+    }
+
+    @Test
+    void rulesDoNotCountAsInstalledUntilFailedUpdateIsRepeated() throws Exception {
+        firewall = onServer(() -> Firewall.open(List.of(virtualIp), PORTS));
+        Set<Firewall.Rule> rules = EnumSet.of(Firewall.Rule.RESTRICT_METALOGGERS);
+        onServer(() -> {
+            firewall.allowMetaloggers(List.of("10.0.0.0/99"));
+            assertThatIOException().isThrownBy(() -> firewall.apply(rules));
+            assertThat(firewall.isInstalled()).isFalse();
+
+            firewall.allowMetaloggers(List.of("10.0.0.0/24"));
+            firewall.apply(rules);
+            assertThat(firewall.isInstalled()).isTrue();
+            return true;
+        });
     }
 
     @Test

@@ -18,7 +18,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -47,7 +46,12 @@ public final class ChangelogStream implements AutoCloseable {
     /** The minimum interval between progress notifications while entries keep arriving. */
     private static final Duration NOTIFY_INTERVAL = Duration.ofMillis(25);
 
-    private static final Duration CLOSE_TIMEOUT = Timeouts.longerInTests(Duration.ofSeconds(3));
+    /**
+     * The entries that are discarded after this time may have been acknowledged. It is therefore nearly as long as a
+     * takeover may wait for a stalled disk.
+     */
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(25);
+
     /** The time that the stream's thread gets to exit after its connection was closed. */
     private static final Duration ABORT_TIMEOUT = Duration.ofMillis(500);
 
@@ -250,7 +254,7 @@ public final class ChangelogStream implements AutoCloseable {
      * Stops the stream. When this returns, all entries that had arrived are in the sink, and no further entries are
      * appended.
      *
-     * @throws IOException if the entries could not be appended within three seconds; the remaining ones are discarded
+     * @throws IOException if the entries could not be appended within 25 seconds; the remaining ones are discarded
      */
     @Override
     public void close() throws IOException {

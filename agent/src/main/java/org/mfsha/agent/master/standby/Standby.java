@@ -412,6 +412,11 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         return master;
     }
 
+    /** Returns whether mfsmaster runs without the interposer, and could therefore lead only asynchronously. */
+    public boolean lacksInterposer() {
+        return master.interposer().problem().isPresent();
+    }
+
     /** Returns the process ID of mfsmaster. */
     public long pid() {
         return pid;
@@ -443,7 +448,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
 
     /**
      * Records that this standby should be replaced: the serving master has saved the {@link #checkpointForRealSizes},
-     * or the operator has requested it.
+     * the interposer has become usable, or the operator has requested it.
      */
     public void markSuperseded() {
         superseded = true;

@@ -279,10 +279,7 @@ final class HostVirtualIp implements VirtualIp {
     public synchronized void restoreRules() throws IOException {
         if (!firewall.isInstalled()) {
             firewall.apply(selection.rules());
-            LOG.log(
-                    Level.WARNING,
-                    "the nftables table of mfsha was missing, "
-                            + "probably because the ruleset was flushed; restored it");
+            LOG.log(Level.WARNING, "restored mfsha's nftables table after a flush of the ruleset or a failed update");
         }
     }
 

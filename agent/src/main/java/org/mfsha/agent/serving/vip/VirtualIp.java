@@ -123,7 +123,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      */
     void revealClientCloses();
 
-    /** Reinstalls the firewall rules if they are missing, for example after {@code nft flush ruleset}. */
+    /** Reinstalls the firewall rules if they are missing, after {@code nft flush ruleset} or a failed update. */
     void restoreRules() throws IOException;
 
     /**

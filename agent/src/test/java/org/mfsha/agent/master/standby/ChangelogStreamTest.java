@@ -121,7 +121,7 @@ final class ChangelogStreamTest {
 
     /** The batching delay is longer than the test timeout, so only {@code close} can deliver the later entries. */
     @ParameterizedTest
-    @ValueSource(longs = {0, 500})
+    @ValueSource(longs = {0, 4_000})
     void closeDeliversReceivedEntriesEvenIfDiskIsSlow(long firstAppendMillis) throws Exception {
         var sink = new RecordingSink(firstAppendMillis);
         try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

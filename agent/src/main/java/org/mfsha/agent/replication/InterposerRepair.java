@@ -1,0 +1,35 @@
+package org.mfsha.agent.replication;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import org.mfsha.agent.master.InterposerVerdict;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.linux.BootClock;
+
+/**
+ * Repeats the interposer's self-test until it passes, and then requests a new standby if the present one runs without
+ * the library. The cause may have been temporary, such as an overload or a missing file. Not thread-safe.
+ *
+ * @param reloads limits the replacements, because a standby can also lack the library for a reason that the self-test
+ *     does not detect
+ */
+record InterposerRepair(InterposerVerdict verdict, SharedState shared, ReloadLimit reloads) {
+    private static final Logger LOG = System.getLogger(InterposerRepair.class.getName());
+
+    /** Makes one attempt if anything needs repair. Returns false if the self-test has still not passed. */
+    boolean attempt() throws InterruptedException {
+        Optional<Standby> inactive = shared.state.ifHot().filter(Standby::lacksInterposer);
+        boolean replace = inactive.isPresent() && reloads.allows(BootClock.nanos());
+        if (replace || verdict.needsRepetition()) {
+            verdict.test();
+        }
+        boolean passed = !verdict.needsRepetition();
+        if (replace && passed) {
+            LOG.log(Level.INFO, "the self-test has passed, so the standby will be reloaded with the interposer");
+            inactive.get().markSuperseded();
+            reloads.reloaded(BootClock.nanos());
+        }
+        return passed;
+    }
+}
