@@ -21,7 +21,7 @@ MOOSEFS   ?= newest
 LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-.PHONY: unit check host debian lint sanitize fuzz docs release
+.PHONY: unit check test-affected host debian lint sanitize fuzz docs release
 .PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos replay simulate clean setup native FORCE
 
 help: ## List the available targets
@@ -38,7 +38,7 @@ demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine 
 unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
 	@scripts/test unit
 
-test: debian host build ## Run the unit tests, the simulation and the cluster tests (root)
+test: debian host build ## Run the unit tests, short simulations, and a cluster test for each promise (root)
 	@scripts/setup --tests
 	@scripts/test regular
 
@@ -51,7 +51,8 @@ clean: ## Delete all build output
 
 ##@ Verification
 
-check: debian host build ## Run the linters, sanitizers and short fuzz runs, and repeat tests with MooseFS 3 (root)
+check: debian host build ## Run all other tests except the long ones, the linters, sanitizers and short fuzz runs (root)
+	@scripts/setup --tests
 	@scripts/setup --analysis
 	@scripts/test check
 
@@ -60,6 +61,12 @@ test-all: debian host ## Run the long tests, or only some parts of ten minutes (
 	@scripts/test parts $(PART) >/dev/null
 	@$(MAKE) --no-print-directory build
 	@scripts/test long $(PART)
+
+test-affected: ## Print and run the parts of test-all that the changes since a commit can affect (SINCE=commit, root)
+	@[ -n '$(SINCE)' ] || { echo "make test-affected: name a commit, for example with SINCE=origin/main" >&2; exit 1; }
+	@parts=$$(scripts/test affected '$(SINCE)'); \
+	    echo "$${parts:-No long test is affected by the changes since $(SINCE).}"; \
+	    [ -z "$$parts" ] || $(MAKE) --no-print-directory test-all PART="$$(cut -d ' ' -f 1 <<<"$$parts" | xargs)"
 
 sanitize: ## Test the interposer and the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
 	@scripts/setup --analysis

@@ -17,7 +17,5 @@
   <properties>
     <mfsha.coverage.lines>0.91</mfsha.coverage.lines>
     <mfsha.coverage.branches>0.83</mfsha.coverage.branches>
-    <!-- These tests mostly wait for mfsmaster, and the lab's tests cannot start until they have finished. -->
-    <forkCount>2</forkCount>
   </properties>
 </project>

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,44 +21,12 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  * partitioned from the network.
  */
 @Timeout(400)
-class LeaderFaultLabTest extends SharedClusterTests {
+class LeaderFaultLabTest extends WorkloadTests {
     private static final Duration SHORTER_THAN_THE_LEASE = Duration.ofMillis(100);
-
-    @AutoClose
-    private ClientWorkload workload;
-
-    private long faultNanos;
-
-    @BeforeAll
-    void startWorkload() throws Exception {
-        workload = new ClientWorkload(cluster);
-    }
 
     @BeforeEach
     void awaitProgress() throws Exception {
         workload.awaitProgress();
-    }
-
-    /** A fault that must cause a takeover. */
-    private interface Fault {
-        void inject() throws Exception;
-    }
-
-    private void assertStandbyTakesOver(Path directory, Fault failure) throws Exception {
-        try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
-            faultNanos = System.nanoTime();
-            failure.inject();
-            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            cluster.restoreSteadyState();
-            workload.assertOnlyLastOperationsLostSince(faultNanos);
-            assertThat(monitor.servingSequence())
-                    .isSubsetOf(leader, standby)
-                    .endsWith(standby)
-                    .hasSizeLessThanOrEqualTo(2);
-            assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
-        }
-        assertThat(cluster.leader()).returns(standby, AgentStatus::node);
-        assertThat(cluster.leader().node(leader)).get().returns("standby", AgentStatus.Node::role);
     }
 
     @Test
@@ -93,15 +59,6 @@ class LeaderFaultLabTest extends SharedClusterTests {
             cluster.lab().freeze(leader, ProcessSelector.ALL);
             cluster.awaitLeaderAbove(epoch);
             cluster.lab().thaw(leader, ProcessSelector.ALL);
-        });
-    }
-
-    @Test
-    void replacesLeaderThatIsPartitionedForLongerThanItsLease(@TempDir Path directory) throws Exception {
-        assertStandbyTakesOver(directory, () -> {
-            cluster.lab().cut(leader);
-            cluster.awaitLeaderAbove(epoch);
-            cluster.lab().heal(leader);
         });
     }
 

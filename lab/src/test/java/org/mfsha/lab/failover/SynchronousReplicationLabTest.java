@@ -7,8 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,20 +21,12 @@ import org.mfsha.lab.system.Await;
  * standby has it.
  */
 @Timeout(400)
-class SynchronousReplicationLabTest extends SharedClusterTests {
-    @AutoClose
-    private ClientWorkload workload;
-
+class SynchronousReplicationLabTest extends WorkloadTests {
     private Set<String> standbys;
 
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec().withHosts(3, 0, 2, 2));
-    }
-
-    @BeforeAll
-    void startWorkload() throws Exception {
-        workload = new ClientWorkload(cluster);
     }
 
     @BeforeEach

@@ -11,13 +11,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
@@ -27,26 +26,22 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.watch.SplitBrainMonitor;
 
 /** Tests takeovers and switchovers under client load. */
+@Tag("promise")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class TakeoverLabTest extends SharedClusterTests {
-    @AutoClose
-    private ClientWorkload workload;
-
-    @BeforeAll
-    void startWorkload() throws Exception {
-        workload = new ClientWorkload(cluster);
-    }
-
+class TakeoverLabTest extends WorkloadTests {
     @Tag("moosefs")
     @Test
     @Order(1)
-    void standbyTakesOverWhenLeaderHostFailsAndLosesAtMostLastOperations(@TempDir Path directory) throws Exception {
+    void hostLossLosesNothingAndHostRejoinsAsHotStandby(@TempDir Path directory) throws Exception {
+        AgentStatus successor;
         try (SplitBrainMonitor monitor = SplitBrainMonitor.start(cluster.lab(), directory.resolve("wire"))) {
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
             cluster.lab().powerOff(leader);
 
-            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
-            workload.assertOnlyLastOperationsLostSince(fault);
+            successor = cluster.awaitLeaderAbove(epoch);
+            assertThat(successor.node()).isEqualTo(standby);
+            workload.assertNothingLostSince(fault);
             assertThat(monitor.servingSequence().getLast()).isEqualTo(standby);
             assertThat(monitor.overlaps()).as(Cluster.SAFETY_VIOLATION).isEmpty();
         }
@@ -56,17 +51,6 @@ class TakeoverLabTest extends SharedClusterTests {
                 .matches(takeover -> takeover.listeningAtEpochMillis() > 0);
         cluster.awaitProblem(standby, "node-unreachable", leader);
         cluster.awaitProblem(standby, "no-hot-standby");
-    }
-
-    @Test
-    @Order(2)
-    void failedHostRejoinsAsHotStandbyWithoutLeaderChange() throws Exception {
-        long fault = System.nanoTime();
-        cluster.lab().powerOff(leader);
-        AgentStatus successor = cluster.awaitLeaderAbove(epoch);
-        assertThat(successor.node()).isEqualTo(standby);
-        // Also keeps the operations that were lost with the host out of the next test's verification.
-        workload.assertOnlyLastOperationsLostSince(fault);
 
         cluster.restoreSteadyState();
 
@@ -79,6 +63,18 @@ class TakeoverLabTest extends SharedClusterTests {
                         .filter(node -> node.positionEpoch() == successor.epoch() && node.lagEntries() < 1000)
                         .isPresent());
         assertThat(cluster.leader()).returns(standby, AgentStatus::node).returns(successor.epoch(), AgentStatus::epoch);
+    }
+
+    @Test
+    @Order(2)
+    @Timeout(400)
+    void replacesLeaderThatIsPartitionedForLongerThanItsLease(@TempDir Path directory) throws Exception {
+        workload.awaitProgress();
+        assertStandbyTakesOver(directory, () -> {
+            cluster.lab().cut(leader);
+            cluster.awaitLeaderAbove(epoch);
+            cluster.lab().heal(leader);
+        });
     }
 
     @Test

@@ -8,7 +8,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 
 /** Tests external election with ucarp. */
-@Tag("long")
+@Tag("promise")
 class UcarpLabTest extends ExternalElectionLabTests {
     UcarpLabTest() {
         super("ucarp");
@@ -49,6 +49,7 @@ class UcarpLabTest extends ExternalElectionLabTests {
         return "switching ucarp to the backup state: mfsha promote: could not promote this node";
     }
 
+    @Tag("long")
     @Test
     void hostReleasesVirtualIpAndAnotherTakesOverWhenUcarpIsKilled() throws Exception {
         Commands.run("kill", "-KILL", failoverManagerPids(leader()).getFirst().toString());
