@@ -38,7 +38,7 @@ demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine 
 unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
 	@scripts/test unit
 
-test: debian host build ## Run the unit tests, short simulations, and a cluster test for each promise (root)
+test: debian host build ## Run the unit tests, short simulations, and a cluster test for each guarantee (root)
 	@scripts/setup --tests
 	@scripts/test regular
 

@@ -70,7 +70,7 @@ public final class GuardedMaster implements AutoCloseable {
     private volatile Runnable suspendListener = () -> {};
     private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
 
-    /** Complete from the guard's report of a suspension until it reports that it has added the virtual IP again. */
+    /** Completes when the guard reports a suspension. Replaced when the guard has added the virtual IP again. */
     private volatile CompletableFuture<Void> guardSuspended = new CompletableFuture<>();
 
     private volatile boolean addressMissing;

@@ -56,7 +56,7 @@ public final class InterposerVerdict {
     public synchronized void test() throws InterruptedException {
         try {
             failure = selfTest.run();
-            // While a test was pending, mfsmaster has been started with the library. A failure remains a problem.
+            // Only a pass ends the report, because an mfsmaster already runs with the library that has just failed.
             pending = pending.flatMap(_ -> failure).map(found -> found.cause() + "; restart the agent");
         } catch (IOException e) {
             if (!needsRepetition()) {

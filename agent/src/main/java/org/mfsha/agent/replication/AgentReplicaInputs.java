@@ -84,7 +84,10 @@ final class AgentReplicaInputs implements ReplicaInputs {
                 || shared.state.ifHot().filter(this::isBlockedUntilReplaced).isPresent();
     }
 
-    /** Strict mode needs the interposer, and the usual replacement of a standby needs a leader to download from. */
+    /**
+     * Returns whether the standby must be restarted from its own files. In strict mode, it cannot take over without the
+     * interposer, and there is no leader from which it could download a new replica.
+     */
     private boolean isBlockedUntilReplaced(Standby standby) {
         return standby.isSuperseded()
                 && standby.lacksInterposer()

@@ -8,8 +8,8 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.linux.BootClock;
 
 /**
- * Repeats the interposer's self-test until it passes, and then requests a new standby if the present one runs without
- * the library. The cause may have been temporary, such as an overload or a missing file. Not thread-safe.
+ * Repeats the interposer's self-test until it passes. If the standby's mfsmaster runs without the library, it then
+ * requests a new process. The cause may have been temporary, such as an overload or a missing file. Not thread-safe.
  *
  * @param reloads limits the replacements, because a standby can also lack the library for a reason that the self-test
  *     does not detect

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Limits how often a standby is reloaded for a cause that can recur at any rate, such as outdated real sizes of files.
+ * Limits how often a standby loads its metadata again for a cause that can keep recurring.
  * Times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class ReloadLimit {

@@ -472,7 +472,7 @@ public final class LeaderController {
     /** Kills a hung mfsmaster. Its exit is reported to the core like any other. */
     public void killHungMaster(String reason) {
         LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
-        // Unlike a kill command, closing also ends a guard that hangs too.
+        // The guard may hang too, and would then ignore its command "kill". close() ends it in either case.
         process.ifPresent(master -> Workers.start("kill-mfsmaster", master::close));
     }
 

@@ -103,8 +103,8 @@ public final class Takeover {
             // mfsmaster fails to bind.
             throw new IOException(inUse.get());
         }
-        // Without a lease, another node may be the leader, and would have to be informed that nothing was served in
-        // this epoch. On an overloaded host, a renewal usually follows, and saves a load of the metadata.
+        // Do not enter the epoch without a lease: another node may be the leader, and could then no longer tell that
+        // nothing was served here. Wait for a renewal, because a failed takeover must load the metadata again.
         while (lease.expiryNanos() <= BootClock.nanos()) {
             if (!lease.awaitChange(startTimeout)) {
                 throw new IOException("the lease expired before the takeover could start for epoch " + epoch.epoch());

@@ -12,7 +12,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 
 /** Tests the return to plain MooseFS with interruptions. {@code GuideLabTest} covers the steps that need systemd. */
-@Tag("promise")
+@Tag("guarantee")
 class LeaveLabTest extends SharedClusterTests {
     @Test
     void interruptedLeaveResumesAndPlainMasterServesNewestMetadata() throws Exception {

@@ -122,7 +122,7 @@ class OperatorCommandsLabTest extends SharedClusterTests {
      * The standby is down while the leader accepts further changes. After a power outage of all nodes, the standby
      * comes back before the leader.
      */
-    @Tag("promise")
+    @Tag("guarantee")
     @Test
     void outdatedStandbyWaitsForFormerLeaderAfterPowerOutage() throws Exception {
         Path mount = cluster.lab().mount("client1");

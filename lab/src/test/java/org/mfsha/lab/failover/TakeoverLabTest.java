@@ -26,7 +26,7 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.watch.SplitBrainMonitor;
 
 /** Tests takeovers and switchovers under client load. */
-@Tag("promise")
+@Tag("guarantee")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TakeoverLabTest extends WorkloadTests {
     @Tag("moosefs")

@@ -8,7 +8,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 
 /** Tests external election with ucarp. */
-@Tag("promise")
+@Tag("guarantee")
 class UcarpLabTest extends ExternalElectionLabTests {
     UcarpLabTest() {
         super("ucarp");

@@ -37,7 +37,7 @@ class ReturningNodeLabTest extends SharedClusterTests {
      * Regression test for {@code ReplicaSources}: a former leader's changelog is compared with the new leader's
      * lineage, and the diverged entries are reported and removed.
      */
-    @Tag("promise")
+    @Tag("guarantee")
     @Test
     void formerLeaderReportsAndQuarantinesLostEntriesAndRejoinsAsStandby() throws Exception {
         standbys.forEach(this::blockReplicationTo);

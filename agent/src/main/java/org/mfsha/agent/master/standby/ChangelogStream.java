@@ -47,8 +47,8 @@ public final class ChangelogStream implements AutoCloseable {
     private static final Duration NOTIFY_INTERVAL = Duration.ofMillis(25);
 
     /**
-     * The entries that are discarded after this time may have been acknowledged. It is therefore nearly as long as a
-     * takeover may wait for a stalled disk.
+     * Entries that are still unwritten after this timeout are discarded, even acknowledged ones. The timeout is
+     * therefore just below the 30 s after which a stalled takeover is aborted.
      */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(25);
 
