@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -69,10 +71,7 @@ public final class GuardedMaster implements AutoCloseable {
     private final VirtualIpRemover virtualIpRemover;
     private volatile Runnable suspendListener = () -> {};
     private volatile Optional<ProcessHandle> masterProcess = Optional.empty();
-
-    /** Completes when the guard reports a suspension. Replaced when the guard has added the virtual IP again. */
-    private volatile CompletableFuture<Void> guardSuspended = new CompletableFuture<>();
-
+    private final Queue<CompletableFuture<Void>> pendingSuspends = new ConcurrentLinkedQueue<>();
     private volatile boolean addressMissing;
     private volatile boolean saveRequested;
     private final MasterOutput output = new MasterOutput();
@@ -115,7 +114,7 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer
                 .problem()
                 .map(reason -> "the interposer is inactive, so mfsmaster's replies cannot be held: " + reason
-                        + ", and restart the agent");
+                        + "; if the problem remains, restart the agent");
     }
 
     /** Waits until mfsmaster has been started and returns its process id. */
@@ -127,7 +126,9 @@ public final class GuardedMaster implements AutoCloseable {
      * Returns the CPU time that mfsmaster has used, with a resolution of 10 ms, or zero if the process does not exist.
      */
     public Duration cpuTime() {
-        return masterProcess
+        return Optional.of(pid)
+                .filter(future -> future.isDone() && !future.isCompletedExceptionally())
+                .flatMap(future -> ProcessHandle.of(future.join()))
                 .flatMap(process -> process.info().totalCpuDuration())
                 .orElse(Duration.ZERO);
     }
@@ -238,10 +239,12 @@ public final class GuardedMaster implements AutoCloseable {
      * @return a future that completes when the guard has confirmed the suspension, or after 40 ms
      */
     public CompletableFuture<Void> suspend() {
+        var acknowledged = new CompletableFuture<Void>();
+        pendingSuspends.add(acknowledged);
         interposer.shortenLease(0);
         sendCommand("suspend");
         masterProcess.ifPresent(this::stop);
-        return CompletableFuture.anyOf(guardSuspended, exited)
+        return CompletableFuture.anyOf(acknowledged, exited)
                 .orTimeout(SUSPEND_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .handle((_, error) -> {
                     if (error instanceof TimeoutException) {
@@ -359,7 +362,6 @@ public final class GuardedMaster implements AutoCloseable {
                 switch (fields[0]) {
                     case "started" -> onStarted(Long.parseLong(fields[1]));
                     case "serving" -> {
-                        guardSuspended = new CompletableFuture<>();
                         addressMissing = false;
                         virtualIpAdded.complete(null);
                     }
@@ -451,16 +453,17 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     private void onSuspended(String line) {
-        guardSuspended.complete(null);
         LOG.log(Level.WARNING, "guard: {0}", line);
         if (line.startsWith("suspended lease")) {
-            suspendListener.run();
+            suspendListener.run(); // This confirms no command: the guard may have resumed mfsmaster since.
+        } else {
+            Optional.ofNullable(pendingSuspends.poll()).ifPresent(acknowledged -> acknowledged.complete(null));
         }
     }
 
     private void onError(String line) {
         LOG.log(Level.ERROR, "guard: {0}", line);
-        if (line.contains("cannot add") || line.contains("suspended")) {
+        if (line.contains("cannot add") || line.contains("is suspended")) {
             virtualIpAdded.completeExceptionally(new IOException("guard: " + line));
         }
     }

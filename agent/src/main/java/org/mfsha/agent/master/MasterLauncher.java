@@ -367,15 +367,7 @@ public final class MasterLauncher {
         InitialMetadata.create(directory, offlineRestore(OfflineRestore.RestorePriority.URGENT));
     }
 
-    /**
-     * Returns an {@link OfflineRestore} that restores copies of replicas at background priority, without using the
-     * network.
-     */
-    public OfflineRestore offlineRestore() throws IOException {
-        return offlineRestore(OfflineRestore.RestorePriority.BACKGROUND);
-    }
-
-    /** Returns an {@link OfflineRestore} with the given priority. */
+    /** Returns an {@link OfflineRestore} that restores copies of replicas, without using the network. */
     public OfflineRestore offlineRestore(OfflineRestore.RestorePriority priority) throws IOException {
         return offlineRestore(runDirectory, priority);
     }

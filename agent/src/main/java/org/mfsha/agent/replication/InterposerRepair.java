@@ -11,23 +11,26 @@ import org.mfsha.linux.BootClock;
  * Repeats the interposer's self-test until it passes. If the standby's mfsmaster runs without the library, it then
  * requests a new process. The cause may have been temporary, such as an overload or a missing file. Not thread-safe.
  *
- * @param reloads limits the replacements, because a standby can also lack the library for a reason that the self-test
- *     does not detect
+ * @param reloads limits the replacements that do not help, because a standby can also lack the library for a reason
+ *     that the self-test does not detect
  */
 record InterposerRepair(InterposerVerdict verdict, SharedState shared, ReloadLimit reloads) {
     private static final Logger LOG = System.getLogger(InterposerRepair.class.getName());
 
     /** Makes one attempt if anything needs repair. Returns false if the self-test has still not passed. */
     boolean attempt() throws InterruptedException {
-        Optional<Standby> inactive = shared.state.ifHot().filter(Standby::lacksInterposer);
-        boolean replace = inactive.isPresent() && reloads.allows(BootClock.nanos());
+        Optional<Standby> standby = shared.state.ifHot();
+        if (standby.isPresent() && !standby.get().lacksInterposer()) {
+            reloads.reset();
+        }
+        boolean replace = standby.filter(Standby::lacksInterposer).isPresent() && reloads.allows(BootClock.nanos());
         if (replace || verdict.needsRepetition()) {
             verdict.test();
         }
         boolean passed = !verdict.needsRepetition();
         if (replace && passed) {
             LOG.log(Level.INFO, "the self-test has passed, so the standby will be reloaded with the interposer");
-            inactive.get().markSuperseded();
+            standby.get().markSuperseded();
             reloads.reloaded(BootClock.nanos());
         }
         return passed;

@@ -20,6 +20,11 @@ final class ReloadLimit {
         return reloadedAt.isEmpty() || now - reloadedAt.getAsLong() >= INTERVAL;
     }
 
+    /** Allows the next reload at once. */
+    void reset() {
+        reloadedAt = OptionalLong.empty();
+    }
+
     void reloaded(long now) {
         reloadedAt = OptionalLong.of(now);
     }

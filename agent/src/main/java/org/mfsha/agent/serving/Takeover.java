@@ -103,7 +103,7 @@ public final class Takeover {
             // mfsmaster fails to bind.
             throw new IOException(inUse.get());
         }
-        // Do not enter the epoch without a lease: another node may be the leader, and could then no longer tell that
+        // Do not enter the epoch without a lease: another node may be the leader, and could then no longer prove that
         // nothing was served here. Wait for a renewal, because a failed takeover must load the metadata again.
         while (lease.expiryNanos() <= BootClock.nanos()) {
             if (!lease.awaitChange(startTimeout)) {
@@ -141,7 +141,7 @@ public final class Takeover {
         boolean listening = false;
         try {
             standby.openGate();
-            awaitListeningOrServed(standby, phases);
+            awaitListeningOrServed(standby, lease, phases);
             clear(marker);
             listening = true;
         } finally {
@@ -185,9 +185,10 @@ public final class Takeover {
      * Waits until mfsmaster is listening. Also succeeds if mfsmaster has written changelog entries: it may have
      * acknowledged them to clients, even if it died before it was seen listening.
      */
-    private void awaitListeningOrServed(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
+    private void awaitListeningOrServed(Standby standby, Lease lease, PhaseTimer phases)
+            throws IOException, InterruptedException {
         try {
-            awaitListening(standby, phases);
+            awaitListening(standby, lease, phases);
         } catch (IOException e) {
             if (!hasWrittenEntries(standby, e)) {
                 throw e;
@@ -214,12 +215,15 @@ public final class Takeover {
      * mfsmaster's startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any
      * other candidate would have to do as well.
      */
-    private void awaitListening(Standby standby, PhaseTimer phases) throws IOException, InterruptedException {
+    private void awaitListening(Standby standby, Lease lease, PhaseTimer phases)
+            throws IOException, InterruptedException {
         var detector = new HangDetector(() -> startTimeout, 0, BootClock.nanos());
         while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
             long now = BootClock.nanos();
             detector.recordCpuTime(standby.master().cpuTime(), now);
-            if (detector.isHung(now)) {
+            if (lease.expiryNanos() <= now && !standby.master().stopped().isDone()) {
+                detector.recordReply(now); // mfsmaster is suspended until the lease is renewed or the leadership ends.
+            } else if (detector.isHung(now)) {
                 throw new IOException("mfsmaster did not start listening within "
                         + detector.timeSinceReply(now).toMillis() + " ms, and appears to hang");
             }

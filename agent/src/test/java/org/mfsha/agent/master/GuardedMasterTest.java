@@ -98,8 +98,9 @@ class GuardedMasterTest {
         }
     }
 
+    /** The guard may have added the address again since its report. */
     @Test
-    void needsNoReplyToSuspendIfGuardHasReportedSuspension() throws Exception {
+    void removesVirtualIpWithoutKillingIfGuardIsLateAfterItsOwnSuspension() throws Exception {
         try (GuardedMaster master =
                 start(START_MASTER + "read go; echo suspended lease 1; read suspend; " + EXIT_AT_NEXT_COMMAND)) {
             var reported = new CompletableFuture<Void>();
@@ -109,20 +110,18 @@ class GuardedMasterTest {
 
             master.suspend().get(30, TimeUnit.SECONDS);
 
+            Await.until("the removal of the virtual IP", () -> removals.get() == 1);
             assertGuardIsRunning(master);
-            assertThat(removals).hasValue(0);
         }
     }
 
     @Test
-    void reportOfEarlierSuspensionDoesNotCountAfterGuardHasServedAgain() throws Exception {
+    void doesNotKillGuardThatAcknowledgesSuspend() throws Exception {
         try (GuardedMaster master =
-                start(START_MASTER + "echo suspended lease 1; echo serving; read suspend; " + EXIT_AT_NEXT_COMMAND)) {
-            master.awaitVirtualIp(Duration.ofSeconds(30));
-
+                start(START_MASTER + "read suspend; echo suspended command; " + EXIT_AT_NEXT_COMMAND)) {
             master.suspend().get(30, TimeUnit.SECONDS);
 
-            Await.until("the removal of the virtual IP", () -> removals.get() == 1);
+            assertGuardIsRunning(master);
         }
     }
 

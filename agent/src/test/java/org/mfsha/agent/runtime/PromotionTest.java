@@ -10,6 +10,7 @@ import static org.mfsha.agent.runtime.CandidateFixture.inHours;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -291,6 +292,20 @@ final class PromotionTest {
 
         assertRolledBack("did not start listening within");
         assertThat(node.calls.guardCommands()).containsExactly("serve " + lease, "kill");
+    }
+
+    @Test
+    void suspensionDoesNotCountTowardsStartTimeout() throws Exception {
+        start(Settings.DEFAULT.withStartTimeoutMillis(100));
+        node.masterStarts = false;
+        node.calls.onNext("open gate", () -> node.execute(new Action.ShortenLease(2, 7, 1)));
+        startServing();
+        assertThat(node.nextEvent()).isEqualTo(new Event.LeaseShortened(2, 7));
+        Await.until("30 polls of 10 ms", () -> Collections.frequency(node.calls.all(), "check listener") >= 30);
+
+        node.virtualIp.listening = true;
+
+        assertThat(node.nextEvent()).isEqualTo(new Event.MasterListening(2));
     }
 
     @Test

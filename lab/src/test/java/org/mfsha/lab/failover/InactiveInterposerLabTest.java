@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 
 /** Tests a standby whose mfsmaster is started by a script that drops the interposer, or delays its self-test. */
@@ -64,6 +66,15 @@ class InactiveInterposerLabTest extends SharedClusterTests {
         endFault();
 
         cluster.awaitHot(standby);
+        // The second time, the self-test has already passed, and only the new mfsmaster lacks the library.
+        cluster.awaitNoProblem(WITNESS, "interposer-inactive");
+        Thread.sleep(Duration.ofSeconds(2)); // The agent checks its standby once a second, and logs nothing then.
+        Files.writeString(directory.resolve("fault"), "unset LD_PRELOAD");
+        cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
+        cluster.awaitNotReady(leader, standby, "interposer-inactive");
+        endFault();
+        cluster.awaitHot(standby);
+
         cluster.lab().switchover(Optional.of(standby));
         assertThat(cluster.awaitLeaderAbove(epoch)).returns(standby, AgentStatus::node);
         cluster.lab().awaitSynchronous(Cluster.TIMEOUT);

@@ -71,17 +71,17 @@ final class Nft {
     private static String run(String input, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("nft"));
         command.addAll(List.of(arguments));
-        long start = System.nanoTime();
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         // Killing the process closes its output, so the timeout also applies to the read below.
-        var killer = Thread.ofVirtual().start(() -> killOnTimeout(process));
+        var exit = process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        var _ = exit.exceptionally(_ -> process.destroyForcibly());
         try (var stdout = process.getInputStream()) {
             try (var stdin = process.getOutputStream()) {
                 stdin.write(input.getBytes(StandardCharsets.UTF_8));
             }
             String output = new String(stdout.readAllBytes(), StandardCharsets.UTF_8);
             int code = process.onExit().join().exitValue();
-            if (code != 0 && System.nanoTime() - start >= TIMEOUT.toNanos()) {
+            if (code != 0 && exit.isCompletedExceptionally()) {
                 throw new IOException("nft did not finish within " + TIMEOUT.toSeconds()
                         + " s and was killed: check whether this host is overloaded");
             }
@@ -89,18 +89,6 @@ final class Nft {
                 throw new IOException("nft exited with status " + code + ": " + output.strip());
             }
             return output;
-        } finally {
-            killer.interrupt();
-        }
-    }
-
-    private static void killOnTimeout(Process process) {
-        try {
-            if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 }

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.OfflineRestore;
+import org.mfsha.agent.master.OfflineRestore.RestorePriority;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.FileReadTracker;
@@ -146,8 +147,8 @@ public final class Verifier {
                     OptionalLong.of(leader.version()));
             ReplicaDir replica = copy.replica();
             OfflineRestore.trackProgress(progress, "rebuilding the replica", replica.directory());
-            MetadataFile rebuilt = MetadataFile.open(
-                    launcher.offlineRestore().run(replica.directory(), RESTORE_TIMEOUT, shouldContinue));
+            MetadataFile rebuilt = MetadataFile.open(launcher.offlineRestore(RestorePriority.BACKGROUND)
+                    .run(replica.directory(), RESTORE_TIMEOUT, shouldContinue));
             progress.start("comparing the checkpoints", FileReadTracker.byThisProcess(List.of(leader.path())));
             ComparisonResult comparison =
                     MetadataComparison.of(leader, rebuilt, ClosedSessions.findUnmatched(leader, rebuilt));

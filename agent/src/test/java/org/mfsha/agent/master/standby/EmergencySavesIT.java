@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.OfflineRestore.RestorePriority;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.NativeFunction;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -91,6 +92,7 @@ final class EmergencySavesIT {
 
     private MetadataFile restore(MasterLauncher launcher, String... entries) throws Exception {
         Path directory = host.createReplica(entries).directory();
-        return MetadataFile.open(launcher.offlineRestore().run(directory, Duration.ofMinutes(1), () -> true));
+        return MetadataFile.open(
+                launcher.offlineRestore(RestorePriority.BACKGROUND).run(directory, Duration.ofMinutes(1), () -> true));
     }
 }
