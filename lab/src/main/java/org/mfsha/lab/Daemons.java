@@ -55,7 +55,9 @@ final class Daemons {
                     startBareMaster(host);
                 }
                 if (Files.exists(host.directory().resolve(HostFiles.INSTALLED_CHUNKSERVER))) {
-                    startMooseFsDaemon(host, "mfschunkserver", _ -> true); // There may be no master to connect to.
+                    for (ChunkserverInstance instance : ChunkserverInstance.on(host)) {
+                        startInstalled(instance);
+                    }
                 }
             }
             case CHUNKSERVER -> startChunkserver(host);
@@ -110,6 +112,19 @@ final class Daemons {
                         && HostProcess.isConnected(pid, spec.ports().chunkservers()));
     }
 
+    /** Does not wait for a connection, because there may be no master. */
+    private void startInstalled(ChunkserverInstance instance) throws IOException, InterruptedException {
+        Host host = instance.host();
+        String[] command = {
+            host.moosefs().program("mfschunkserver").toString(),
+            "-f",
+            "-c",
+            instance.configuration().toString()
+        };
+        startUnlessRunning(
+                host, instance.process(), host.namespace()::contains, instance.name("mfschunkserver"), command);
+    }
+
     private void startMooseFsDaemon(Host host, String program, StartupProbe probe)
             throws IOException, InterruptedException {
         String path = host.moosefs().program(program).toString();
@@ -117,7 +132,7 @@ final class Daemons {
         startUnlessRunning(host, new ProcessSelector.Named(program), probe, program, path, "-f", "-c", configuration);
     }
 
-    private void mount(Host host) throws IOException, InterruptedException {
+    void mount(Host host) throws IOException, InterruptedException {
         if (Mounts.isMountPoint(host.mountPoint())) {
             if (!host.processes(new ProcessSelector.Named("mfsmount")).isEmpty()) {
                 return;

@@ -18,7 +18,7 @@ import org.mfsha.lab.system.NetworkNamespace;
  * @param lab the name of the lab
  * @param name the host name, such as {@code m1}
  * @param address the permanent IP address of the host
- * @param directory contains {@code etc}, {@code var}, {@code log} and, on a client, {@code mnt}
+ * @param directory contains {@code etc}, {@code var}, {@code log} and, on a client or a candidate, {@code mnt}
  */
 public record Host(String lab, HostKind kind, String name, String address, Path directory) {
     /** Returns the network namespace that simulates this host. */
@@ -62,6 +62,12 @@ public record Host(String lab, HostKind kind, String name, String address, Path 
     /** Returns whether this kind of host runs an agent. */
     public boolean hasAgent() {
         return kind == HostKind.CANDIDATE || kind == HostKind.WITNESS;
+    }
+
+    List<Link> links() {
+        return PrivateNodeNetwork.has(this)
+                ? List.of(Link.of(this), PrivateNodeNetwork.link(this))
+                : List.of(Link.of(this));
     }
 
     List<HostProcess> processes(ProcessSelector selector) throws IOException {

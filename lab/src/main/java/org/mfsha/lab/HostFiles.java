@@ -51,11 +51,13 @@ final class HostFiles {
         install(MooseFs.selected(), host);
         switch (host.kind()) {
             case CANDIDATE -> {
+                Files.createDirectories(host.mountPoint());
                 writeMasterFiles(host);
                 writeAgentFiles(host);
             }
             case WITNESS -> writeAgentFiles(host);
-            case CHUNKSERVER -> writeChunkserverFiles(host, host.var("mfs"), host.var("hdd"), 1);
+            case CHUNKSERVER ->
+                writeChunkserverFiles(new ChunkserverInstance(host, 1), host.var("mfs"), host.var("hdd"), 1);
             case METALOGGER -> writeMetaloggerFiles(host);
             case CLIENT -> Files.createDirectories(host.mountPoint());
         }
@@ -195,25 +197,29 @@ final class HostFiles {
     /** Adds the files of a chunkserver to a host of another kind. */
     void addChunkserver(Host host, int reconnectionDelay) throws IOException, InterruptedException {
         Path data = Files.createDirectories(host.var("chunkserver"));
-        writeChunkserverFiles(host, data, host.var("hdd"), reconnectionDelay);
+        writeChunkserverFiles(new ChunkserverInstance(host, 1), data, host.var("hdd"), reconnectionDelay);
         chown(data);
         chown(host.var("hdd"));
     }
 
     /** See {@link Lab#installChunkserver}. */
     void installChunkserver(Host host) throws IOException, InterruptedException {
-        Path data = host.directory().resolve(INSTALLED_CHUNKSERVER);
-        writeChunkserverFiles(host, data, data.resolve("hdd"), 1);
+        var instance =
+                new ChunkserverInstance(host, ChunkserverInstance.on(host).size() + 1);
+        Path data = host.directory().resolve(instance.name(INSTALLED_CHUNKSERVER));
+        writeChunkserverFiles(instance, data, data.resolve("hdd"), 1);
         chown(data);
     }
 
-    private void writeChunkserverFiles(Host host, Path data, Path disk, int reconnectionDelay) throws IOException {
+    private void writeChunkserverFiles(ChunkserverInstance instance, Path data, Path disk, int reconnectionDelay)
+            throws IOException {
         Files.createDirectories(disk);
-        Files.writeString(host.etc("mfshdd.cfg"), disk + "\n");
+        Files.writeString(instance.diskList(), disk + "\n");
         writeConfig(
-                host.etc("mfschunkserver.cfg"),
+                instance.configuration(),
                 "DATA_PATH = " + data,
-                "HDD_CONF_FILENAME = " + host.etc("mfshdd.cfg"),
+                "HDD_CONF_FILENAME = " + instance.diskList(),
+                "CSSERV_LISTEN_PORT = " + instance.port(),
                 "HDD_LEAVE_SPACE_DEFAULT = 16MiB",
                 "MASTER_HOST = " + LabNetwork.VIRTUAL_IP,
                 "MASTER_PORT = " + spec.ports().chunkservers(),

@@ -27,9 +27,6 @@ public enum HostProfile {
     /** The cluster adopts a running master, whose only address becomes the virtual IP. */
     SINGLE_ADDRESS;
 
-    /** The default of CSSERV_LISTEN_PORT. */
-    private static final String CHUNKSERVER_PORT = "9422";
-
     /** Assigns this profile to the candidates. Must be called before they start. */
     public void assign(Lab lab) throws IOException {
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
@@ -62,9 +59,7 @@ public enum HostProfile {
                     host.directory().resolve("profile").toString(),
                     host.address() + LabNetwork.PREFIX_LENGTH));
             spec.ports().all().forEach(port -> command.add(port.toString()));
-            if (Files.exists(host.etc("mfschunkserver.cfg"))) {
-                command.add(CHUNKSERVER_PORT);
-            }
+            ChunkserverInstance.on(host).forEach(instance -> command.add(String.valueOf(instance.port())));
             Commands.run(host.namespace().inside(command));
         }
     }

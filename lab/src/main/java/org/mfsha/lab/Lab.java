@@ -128,9 +128,11 @@ public final class Lab implements AutoCloseable {
 
     /** Returns the hosts that have a chunkserver, including nodes. */
     public List<Host> chunkserverHosts() {
-        return hosts.stream()
-                .filter(host -> Files.exists(host.etc("mfshdd.cfg")))
-                .toList();
+        return chunkservers().stream().map(ChunkserverInstance::host).distinct().toList();
+    }
+
+    List<ChunkserverInstance> chunkservers() {
+        return hosts.stream().map(ChunkserverInstance::on).flatMap(List::stream).toList();
     }
 
     /** Returns the name of the first candidate other than the given one. */
@@ -167,17 +169,17 @@ public final class Lab implements AutoCloseable {
 
     /** Isolates a host from the network. Its interface keeps the carrier. */
     public void cut(String host) throws IOException, InterruptedException {
-        network.cut(host(host));
+        Link.of(host(host)).cut();
     }
 
     /** Simulates an unplugged cable: the host is isolated and its interface loses the carrier. */
     public void unplug(String host) throws IOException, InterruptedException {
-        network.unplug(host(host));
+        Link.of(host(host)).unplug();
     }
 
     /** Restores the link of a host after {@link #cut} or {@link #unplug}. Nothing else on the host is changed. */
     public void heal(String host) throws IOException, InterruptedException {
-        network.heal(host(host));
+        Link.of(host(host)).heal();
     }
 
     /**
@@ -227,6 +229,15 @@ public final class Lab implements AutoCloseable {
         victims.forEach(victim -> lastPowerOffNanos.put(victim.name(), cutNanos));
     }
 
+    /**
+     * Shuts a host down as systemd does, without a preceding {@code mfsha step-down}, and powers it off. A leader's
+     * agent switches over first. Mounts on the host are killed.
+     */
+    public void shutDown(String host) throws IOException, InterruptedException, TimeoutException {
+        Power.stopCleanly(host(host));
+        powerOff(host);
+    }
+
     /** Returns when this object last powered off each candidate, as {@link System#nanoTime()}, oldest first. */
     public List<Long> candidatePowerOffNanos() {
         return hosts(HostKind.CANDIDATE).stream()
@@ -273,13 +284,14 @@ public final class Lab implements AutoCloseable {
         new HostFiles(spec).restrictExports(password);
     }
 
-    /** Mounts the file system on a client unless it is already mounted, and returns the mount point. */
+    /** Mounts the file system on a client or a candidate unless it is mounted, and returns the mount point. */
     public Path mount(String client) throws IOException, InterruptedException {
         Host host = host(client);
-        if (host.kind() != HostKind.CLIENT) {
-            throw new LabException(client + " is not a client");
+        if (host.kind() != HostKind.CLIENT && host.kind() != HostKind.CANDIDATE) {
+            throw new LabException(client + " is not a client or a candidate");
         }
-        daemons.start(host);
+        daemons.prepare(host);
+        daemons.mount(host);
         return host.mountPoint();
     }
 
@@ -328,7 +340,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /**
-     * Gives a candidate a chunkserver that starts with its host. Its data is not on the {@link HostDisk}, so it
+     * Adds a chunkserver to a candidate, which starts with its host. Its data is not on the {@link HostDisk}, so it
      * survives a power cut like that of the other chunkservers. Call this before anything runs.
      */
     public void installChunkserver(String host) throws IOException, InterruptedException {
@@ -444,17 +456,20 @@ public final class Lab implements AutoCloseable {
                         .isPresent());
     }
 
-    /** Waits until all chunkserver hosts have reported their disks. Until then, new chunks get too few copies. */
+    /** Waits until all chunkservers have reported their disks. Until then, new chunks get too few copies. */
     public void awaitChunkserverDisks(Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        awaitChunkserverDisks(chunkservers().size(), timeout);
+    }
+
+    void awaitChunkserverDisks(int count, Duration timeout) throws IOException, InterruptedException, TimeoutException {
         var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
-        Await.until("all chunkservers to report their disks", timeout, () -> {
+        Await.until(count + " chunkservers to report their disks", timeout, () -> {
             ChunkserverList list = host("client1").namespace().call(() -> {
                 try (MasterProbe probe = MasterProbe.connect(master, timeout)) {
                     return probe.chunkservers();
                 }
             });
-            return list.servers().stream().filter(Chunkserver::hasDisks).count()
-                    >= hosts(HostKind.CHUNKSERVER).size();
+            return list.servers().stream().filter(Chunkserver::hasDisks).count() == count;
         });
     }
 

@@ -15,7 +15,7 @@ final class LabNetwork {
     static final String VIRTUAL_IP = "10.77.0.100";
     static final String PREFIX_LENGTH = "/24";
     static final String INTERFACE = "eth0";
-    private static final String BRIDGE = "br0";
+    static final String BRIDGE = "br0";
 
     private final NetworkNamespace network;
 
@@ -44,29 +44,12 @@ final class LabNetwork {
         namespace.ip("link", "set", INTERFACE, "up");
     }
 
-    /**
-     * Isolates a host. Its port is removed from the bridge but stays up, so the host keeps its carrier, as when a
-     * remote switch fails.
-     */
-    void cut(Host host) throws IOException, InterruptedException {
-        network.ip("link", "set", host.name(), "nomaster");
-    }
-
-    /** Simulates an unplugged cable: isolates the host and takes its carrier down. */
-    void unplug(Host host) throws IOException, InterruptedException {
-        network.ip("link", "set", host.name(), "nomaster", "down");
-    }
-
-    void heal(Host host) throws IOException, InterruptedException {
-        network.ip("link", "set", host.name(), "master", BRIDGE, "up");
-    }
-
     /** Returns the names of the hosts whose ports are attached to the bridge. */
     Set<String> attached() throws IOException, InterruptedException {
         // Each line begins with PORT@PEER.
         return network.ip("-brief", "link", "show", "master", BRIDGE)
                 .lines()
-                .map(line -> line.split("@", 2)[0])
+                .map(line -> line.split("@", 2)[0].replace(Link.DELAYED_PORT, ""))
                 .collect(Collectors.toSet());
     }
 

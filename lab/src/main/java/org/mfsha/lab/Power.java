@@ -3,15 +3,22 @@ package org.mfsha.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.HostProcess;
 import org.mfsha.lab.system.Signals;
 
 /** Simulates power failures and boots. A host is on while its directory contains the ID of its current boot. */
 final class Power {
     private static final String BIND_BOOT_ID = "mount --bind \"$0\" /proc/sys/kernel/random/boot_id && exec \"$@\"";
+
+    /** TimeoutStopSec of mfsha.service. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
 
     private final LabSpec spec;
 
@@ -41,7 +48,9 @@ final class Power {
         }
         LabNetwork network = new LabNetwork(spec.name());
         for (Host host : hosts) {
-            network.cut(host);
+            for (Link link : host.links()) {
+                link.cut();
+            }
         }
         for (Host host : hosts) {
             host.namespace().killAll();
@@ -54,14 +63,35 @@ final class Power {
         return cutNanos;
     }
 
+    /** Stops the daemons of a host in systemd's order, and syncs its disk; see {@link Lab#shutDown}. */
+    static void stopCleanly(Host host) throws IOException, InterruptedException, TimeoutException {
+        for (ProcessSelector daemon : List.of(
+                ProcessSelector.AGENT, new ProcessSelector.Named("mfschunkserver"), ProcessSelector.MFSMASTER)) {
+            Signals.TERM.send(
+                    host.processes(daemon).stream().map(HostProcess::pid).toList());
+            Await.until(
+                    daemon + " on " + host.name() + " to exit",
+                    STOP_TIMEOUT,
+                    () -> host.processes(daemon).isEmpty());
+        }
+        sync(host);
+    }
+
+    private static void sync(Host host) throws IOException, InterruptedException {
+        Optional<HostDisk> disk = HostDisk.of(host);
+        if (disk.isPresent()) {
+            disk.get().sync();
+        }
+    }
+
     /** Prepares a host for its daemons, unless that has been done since it was last powered off. */
     void boot(Host host) throws IOException, InterruptedException {
         if (Files.exists(bootId(host))) {
             return;
         }
-        Optional<HostDisk> disk = HostDisk.of(host);
-        if (disk.isPresent()) {
-            disk.get().sync(); // Only the lab can have written to it while the host was off.
+        sync(host); // Only the lab can have written to the disk while the host was off.
+        if (PrivateNodeNetwork.has(host)) {
+            PrivateNodeNetwork.link(host).heal();
         }
         HostProfile.boot(spec, host);
         Files.writeString(bootId(host), UUID.randomUUID() + "\n");

@@ -30,13 +30,13 @@ import org.mfsha.lab.system.Parallel;
  *
  * @param file the path of the file that has the chunk
  * @param name the chunk's ID and version, as in the names of the chunk files
- * @param listed the valid copies and erasure-coded parts, each as a chunkserver's address, or as {@code ADDRESS part}
+ * @param listed the valid copies and erasure-coded parts, each as {@code ADDRESS:PORT} or {@code ADDRESS:PORT part}
  * @param stored the files that have this ID and version, under the same keys
  */
 public record StoredChunk(String file, String name, Set<String> listed, Map<String, Path> stored) {
     private static final Pattern FILE_INFO = Pattern.compile("(?m)^(?<file>\\S+):$"
             + "|chunk \\d+: (?<name>[0-9A-F]{16}_[0-9A-F]{8})"
-            + "|(?:copy \\d+|(?<part>EC part \\w+)): (?<address>[0-9.]+):\\d+.*status:VALID");
+            + "|(?:copy \\d+|(?<part>EC part \\w+)): (?<address>[0-9.]+:\\d+).*status:VALID");
 
     /** The first byte of the ID is 0 for a copy, and otherwise names a part (tools_diagtools.c, 4.59.2). */
     private static final Pattern CHUNK_FILE = Pattern.compile("chunk_(?<part>\\w{2})(?<name>\\w{14}_\\w{8})\\.mfs");
@@ -73,19 +73,16 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
 
     private static Map<String, Map<String, Path>> readDisks(Lab lab) throws IOException {
         Map<String, Map<String, Path>> chunks = new HashMap<>();
-        for (Host host : lab.chunkserverHosts()) {
-            Path disk = Path.of(Files.readString(host.etc("mfshdd.cfg")).strip());
-            try (DirectoryStream<Path> folders = Files.newDirectoryStream(disk, "??")) {
+        for (ChunkserverInstance server : lab.chunkservers()) {
+            String address = server.host().address() + ":" + server.port();
+            try (DirectoryStream<Path> folders = Files.newDirectoryStream(server.disk(), "??")) {
                 for (Path folder : folders) {
                     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
                         for (Path file : files) {
                             Matcher name = CHUNK_FILE.matcher(file.getFileName().toString());
                             if (name.matches()) {
                                 chunks.computeIfAbsent("00" + name.group("name"), _ -> new TreeMap<>())
-                                        .put(
-                                                host.address()
-                                                        + (name.group("part").equals("00") ? "" : PART),
-                                                file);
+                                        .put(address + (name.group("part").equals("00") ? "" : PART), file);
                             }
                         }
                     }

@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostDisk;
@@ -19,6 +20,7 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.HostProcess;
 import picocli.CommandLine;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -65,7 +67,7 @@ public final class LabCommand implements Callable<Integer> {
         CommandLine line = new CommandLine(new LabCommand());
         line.setExecutionExceptionHandler((problem, failed, _) -> {
             PrintWriter err = failed.getErr();
-            if (problem instanceof IOException) {
+            if (problem instanceof IOException || problem instanceof TimeoutException) {
                 err.println("lab: " + problem.getMessage());
             } else {
                 problem.printStackTrace(err);
@@ -154,22 +156,35 @@ public final class LabCommand implements Callable<Integer> {
                             defaultValue = "",
                             description = "MooseFS version for all hosts or for one host: --moosefs "
                                     + "4.59 --moosefs m2=3 (see scripts/moosefs)")
-                    List<String> versions)
-            throws IOException, InterruptedException {
+                    List<String> versions,
+            @ArgGroup(exclusive = false) SiteOptions siteOptions)
+            throws IOException, InterruptedException, TimeoutException {
+        Optional<SiteOptions> small = Optional.ofNullable(siteOptions).filter(options -> options.layout.isSmall());
         LabSpec labSpec = LabSpec.named(name)
                 .withHosts(candidates, witnesses, chunkservers, clients)
                 .withMetaloggers(metaloggers)
                 .withFiles(files);
+        if (small.isPresent()) {
+            labSpec = labSpec.withHosts(
+                    small.get().layout.candidates(), small.get().layout.witnesses(), 0, clients);
+        }
         Lab lab = Lab.up(bare ? labSpec.asBare() : labSpec, created -> {
             install(created, versions);
             profile.assign(created);
+            if (small.isPresent()) {
+                small.get().site().prepare(created);
+            }
             if (disks.isPresent()) {
                 disks.get().assign(created);
             }
         });
+        if (small.isPresent()) {
+            small.get().site().complete(lab);
+        }
         out().println("lab " + name + " is up");
         for (Host host : lab.hosts()) {
-            String mountInfo = host.kind() == HostKind.CLIENT ? "mounted at " + host.mountPoint() : "";
+            boolean mounts = host.kind() == HostKind.CLIENT || (small.isPresent() && host.kind() == HostKind.CANDIDATE);
+            String mountInfo = mounts ? "mounted at " + lab.mount(host.name()) : "";
             out().printf("  %-8s %-12s %s%n", host.name(), host.address(), mountInfo);
         }
         if (files > 0) {

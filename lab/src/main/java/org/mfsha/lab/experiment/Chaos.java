@@ -21,6 +21,8 @@ import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.Layout;
+import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.experiment.Schedule.Round;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -65,8 +67,8 @@ public final class Chaos extends Experiment {
     @Option(names = "--chunkservers", defaultValue = "2", description = "erasure coding needs 6 in all (default: 2)")
     private int chunkservers = 2;
 
-    @Option(names = "--converged", description = "also run a chunkserver on each candidate")
-    private boolean converged;
+    @Option(names = "--layout", description = "DEDICATED (default), or PAIR or TRIO, whose hosts have all roles")
+    private Layout layout = Layout.DEDICATED;
 
     @Option(
             names = "--plain",
@@ -84,27 +86,31 @@ public final class Chaos extends Experiment {
         List<FaultKind> kinds = only.stream()
                 .filter(kind -> !without.contains(kind) && (!external || kind.supportsExternalElection()))
                 .filter(kind -> !plain || kind.supportsPlainMooseFs())
-                // MooseFS loses a chunk if all its chunkservers die during a write, because its checksums are stale.
-                .filter(kind -> !converged || !kind.cutsAllNodes())
+                .filter(kind -> kind.suits(layout))
                 .sorted()
                 .toList();
         if (kinds.isEmpty()) {
-            print("All kinds of faults are excluded. Check --only, --without, --external, --plain and --converged.");
+            print("All kinds of faults are excluded. Check --only, --without, --external, --plain and --layout.");
             return CommandLine.ExitCode.USAGE;
         }
         if (plain && (external || !synchronous.equals("on"))) {
             print("--plain runs no agents, so it cannot be combined with --external or --synchronous.");
             return CommandLine.ExitCode.USAGE;
         }
-        Schedule schedule = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
+        if (layout.isSmall() && (chunkservers != 2 || files != 0)) {
+            print("--layout %s cannot be combined with --chunkservers or --files.", layout);
+            return CommandLine.ExitCode.USAGE;
+        }
+        Optional<SmallSite> site =
+                layout.isSmall() ? Optional.of(SmallSite.random(layout, effectiveSeed)) : Optional.empty();
+        Schedule general = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
+        Schedule schedule = layout.isSmall() ? general.withRoundsForSmallSite(kinds) : general;
         Files.createDirectories(output());
         Files.write(
                 output().resolve("schedule.txt"),
                 schedule.rounds().stream().map(Round::toString).toList());
         print("The seed is %d. The fault schedule is in %s.", effectiveSeed, output().resolve("schedule.txt"));
-        print(
-                "Creating a cluster: two candidates, %s, %d chunkservers, two clients and a metalogger.",
-                plain ? "no agents" : external ? "keepalived" : "a witness", chunkservers + (converged ? 2 : 0));
+        site.ifPresent(selected -> print("The seed selects the site --layout %s %s.", layout, selected));
         // keepalived needs further firewall rules, and adopts in another way.
         HostProfile profile = external || plain
                 ? HostProfile.PLAIN
@@ -113,22 +119,30 @@ public final class Chaos extends Experiment {
             print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
         }
         LabSpec spec = nextCluster()
-                .withHosts(2, external || plain ? 0 : 1, chunkservers, 2)
+                .withHosts(
+                        layout.candidates(),
+                        external || plain ? 0 : layout.witnesses(),
+                        layout.isSmall() ? 0 : chunkservers,
+                        2)
                 .withMetaloggers(1)
                 .withFiles(files);
+        print("Creating the hosts %s.", spec.hosts().stream().map(Host::name).collect(Collectors.joining(" ")));
         List<RoundResult> results = new ArrayList<>();
         Duration runTime = Duration.ofMillis((long) (minutes * 60_000));
         Optional<String> failure = withCluster(
                 plain ? spec.asBare() : spec,
                 lab -> {
                     profile.assign(lab);
-                    for (Host candidate : converged ? lab.hosts(HostKind.CANDIDATE) : List.<Host>of()) {
-                        lab.installChunkserver(candidate.name());
+                    if (site.isPresent()) {
+                        site.get().prepare(lab);
                     }
                     prepare(lab, effectiveSeed, synchronous, external);
                 },
                 output().resolve("logs"),
                 lab -> {
+                    if (site.isPresent()) {
+                        site.get().complete(lab);
+                    }
                     long startNanos = System.nanoTime();
                     try (ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
                         run.run(schedule, runTime, result -> {
@@ -157,10 +171,9 @@ public final class Chaos extends Experiment {
         }
         String options = (external ? " --external" : "")
                 + (plain ? " --plain" : "")
-                + (converged ? " --converged" : "")
                 + (chunkservers == 2 ? "" : " --chunkservers " + chunkservers)
                 + (files == 0 ? "" : " --files " + files);
-        print("%s", reproductionCommand(effectiveSeed, minutes, kinds, synchronous, options));
+        print("%s", reproductionCommand(effectiveSeed, minutes, layout, kinds, synchronous, options));
         return status;
     }
 
@@ -198,12 +211,14 @@ public final class Chaos extends Experiment {
      * @param options further options, each preceded by a space
      */
     static String reproductionCommand(
-            long seed, double minutes, Collection<FaultKind> kinds, String synchronous, String options) {
+            long seed, double minutes, Layout layout, Collection<FaultKind> kinds, String synchronous, String options) {
         Set<FaultKind> excluded = EnumSet.complementOf(EnumSet.copyOf(kinds));
+        excluded.removeIf(kind -> !kind.suits(layout));
         boolean listsExcluded = excluded.size() < kinds.size();
         String names =
                 (listsExcluded ? excluded : kinds).stream().map(FaultKind::name).collect(Collectors.joining(","));
         String arguments = (synchronous.equals("on") ? "" : " --synchronous=" + synchronous)
+                + (layout.isSmall() ? " --layout " + layout : "")
                 + options
                 + (excluded.isEmpty() ? "" : (listsExcluded ? " --without " : " --only ") + names);
         return "To repeat this run: make chaos SEED=" + seed + " MINUTES=" + minutes

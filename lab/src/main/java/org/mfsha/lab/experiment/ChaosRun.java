@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.experiment.MovingService.Departure;
@@ -109,15 +111,7 @@ final class ChaosRun implements AutoCloseable {
     private RoundResult run(Round round, int number) throws IOException, InterruptedException, TimeoutException {
         Topology topology = awaitSteadyState();
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
-        List<String> descriptions = new ArrayList<>();
-        for (PlannedFault planned : round.faults()) {
-            String text = planned.fault().description();
-            if (lab.spec().bare()) {
-                text = text.replace(Fault.SWITCHOVER, "restart of mfsmaster on LEADER");
-            }
-            descriptions.add(topology.substituteHostNames(text) + ", " + planned.durationMillis() + " ms");
-        }
-        String description = topology.leader() + " is the leader; " + String.join(" + ", descriptions);
+        StringJoiner description = new StringJoiner("; next, ");
         List<String> kinds =
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
         try (var descriptors = new OpenDescriptors(lab.mount("client1"), lab.mount("client2"), "open-" + number)) {
@@ -126,15 +120,24 @@ final class ChaosRun implements AutoCloseable {
             Optional<MovingService> service = departure.isPresent()
                     ? Optional.of(new MovingService(topology, departure.get(), number))
                     : Optional.empty();
-            List<InjectedFault> injected = new FaultInjector(topology).run(round);
-            Topology.restoreAllHosts(lab);
-            if (external) {
-                Keepalived.start(lab);
+            List<InjectedFault> injected = new ArrayList<>();
+            Set<String> killed = new HashSet<>();
+            for (List<PlannedFault> faults : round.groups()) {
+                Topology current = injected.isEmpty() ? topology : awaitSteadyState();
+                description.add(describe(faults, current));
+                killed.addAll(killedHosts(faults, current));
+                // Only the first fault leaves outdated copies. A second write could hide the loss of the first.
+                Runnable whileActive = round.inTurn() && injected.isEmpty() ? observer::overwriteIdleImages : () -> {};
+                injected.addAll(new FaultInjector(current, whileActive).run(faults));
+                Topology.restoreAllHosts(lab);
+                if (external) {
+                    Keepalived.start(lab);
+                }
             }
             List<Anomaly> serviceLosses = service.isPresent() ? observer.move(service.get()) : List.of();
             Topology after = awaitSteadyState();
             Observation observation =
-                    observer.observe(injected, System.nanoTime(), topology, after.leader(), serviceLosses);
+                    observer.observe(injected, System.nanoTime(), topology, after.leader(), killed, serviceLosses);
             long keepalivedMillis = external
                     ? OutageBounds.KEEPALIVED_MILLIS
                             * observation.leaderHistory().takeovers().size()
@@ -145,11 +148,13 @@ final class ChaosRun implements AutoCloseable {
                     .max()
                     .orElse(0);
             long coldStartMillis = OutageBounds.coldStartMillis(injected, entries);
+            long isolationMillis =
+                    PrivateNodeNetwork.has(topology.host(Role.LEADER)) ? OutageBounds.isolationMillis(injected) : 0;
             List<Violation> violations = new ArrayList<>(
                     lab.spec().bare()
                             ? InvariantChecker.dataViolations(observation)
                             : InvariantChecker.violations(
-                                    observation, replayMillis + coldStartMillis + keepalivedMillis));
+                                    observation, replayMillis + coldStartMillis + keepalivedMillis + isolationMillis));
             takeovers += observation.leaderHistory().takeovers().size();
             if (!observation.refusals().isEmpty()) {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
@@ -174,8 +179,36 @@ final class ChaosRun implements AutoCloseable {
             Violation violation =
                     new Violation(Rule.STEADY_STATE_RETURNS, timeout.getMessage() + describeAgentProblems());
             return new RoundResult(
-                    kinds, description, LoadStats.NONE, LoadStats.NONE, LoadStats.NONE, List.of(), List.of(violation));
+                    kinds,
+                    description.toString(),
+                    LoadStats.NONE,
+                    LoadStats.NONE,
+                    LoadStats.NONE,
+                    List.of(),
+                    List.of(violation));
         }
+    }
+
+    private String describe(List<PlannedFault> faults, Topology topology) throws IOException {
+        StringJoiner description = new StringJoiner(" + ", topology.leader() + " is the leader; ", "");
+        for (PlannedFault planned : faults) {
+            String text = planned.fault().description();
+            if (lab.spec().bare()) {
+                text = text.replace(Fault.SWITCHOVER, "restart of mfsmaster on LEADER");
+            }
+            description.add(topology.substituteHostNames(text) + ", " + planned.durationMillis() + " ms");
+        }
+        return description.toString();
+    }
+
+    private static Set<String> killedHosts(List<PlannedFault> faults, Topology topology) throws IOException {
+        Set<String> hosts = new HashSet<>();
+        for (Role role : List.of(Role.LEADER, Role.STANDBY, Role.WITNESS)) {
+            if (faults.stream().anyMatch(planned -> planned.kind().killsHost(role))) {
+                hosts.add(topology.name(role));
+            }
+        }
+        return hosts;
     }
 
     /** Waits for a steady state. The timeout allows both candidates to start from disk, one after the other. */
@@ -194,11 +227,12 @@ final class ChaosRun implements AutoCloseable {
     }
 
     /**
-     * Injects and reverts the faults of one round at their scheduled times. Reverts all active faults even if a step
+     * Injects and reverts simultaneous faults at their scheduled times. Reverts all active faults even if a step
      * fails.
      */
     private static final class FaultInjector {
         private final Topology topology;
+        private final Runnable whileActive;
         private final boolean synchronous;
         private final boolean strict;
         private final long originNanos;
@@ -206,7 +240,9 @@ final class ChaosRun implements AutoCloseable {
         private final List<InjectedFault> injected = new ArrayList<>();
         private final PriorityQueue<Step> steps = new PriorityQueue<>(Comparator.comparingLong(Step::atNanos));
 
-        FaultInjector(Topology topology) throws IOException {
+        /** @param whileActive runs after the injection of each fault, and must not block */
+        FaultInjector(Topology topology, Runnable whileActive) throws IOException {
+            this.whileActive = whileActive;
             this.topology = topology;
             boolean plain = topology.lab().spec().bare();
             this.synchronous = !plain
@@ -227,8 +263,8 @@ final class ChaosRun implements AutoCloseable {
         private record ActiveFault(PlannedFault planned, long startNanos, long effectiveNanos) {}
 
         /** Blocks until all faults have been reverted, and returns them in order of their start times. */
-        List<InjectedFault> run(Round round) throws IOException, InterruptedException, TimeoutException {
-            for (PlannedFault planned : round.faults()) {
+        List<InjectedFault> run(List<PlannedFault> faults) throws IOException, InterruptedException, TimeoutException {
+            for (PlannedFault planned : faults) {
                 steps.add(new Step(TimeUnit.MILLISECONDS.toNanos(planned.delayMillis()), _ -> inject(planned)));
             }
             try {
@@ -253,6 +289,7 @@ final class ChaosRun implements AutoCloseable {
             planned.fault().inject().apply(topology);
             ActiveFault active = new ActiveFault(planned, startedAt, System.nanoTime());
             activeFaults.set(activeFaults.size() - 1, active);
+            whileActive.run();
             steps.add(
                     new Step(elapsed() + TimeUnit.MILLISECONDS.toNanos(planned.durationMillis()), _ -> revert(active)));
         }
@@ -270,7 +307,9 @@ final class ChaosRun implements AutoCloseable {
                     System.nanoTime(),
                     synchronous,
                     strict,
-                    topology.lab().chunkserverHosts().contains(topology.host(Role.LEADER)),
+                    topology.lab()
+                            .chunkserverHosts()
+                            .contains(topology.host(active.planned().kind().role)),
                     powerOffs));
         }
 

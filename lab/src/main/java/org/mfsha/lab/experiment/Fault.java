@@ -118,23 +118,29 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
                 topology -> topology.lab().powerOn(topology.name(role)));
     }
 
-    /**
-     * Waits until the former standby reports an active recovery and a hot standby, so that it can be replaced in turn.
-     */
-    static Fault awaitRecovery() {
+    /** Shuts a host down cleanly, but without {@code mfsha step-down}. Reverting the fault starts it again. */
+    static Fault reboot(Role role) {
         return new Fault(
-                "STANDBY reports an active recovery",
-                topology -> Await.until(
-                        "an active recovery on " + topology.standby() + " with " + topology.leader()
-                                + " as a hot standby",
-                        Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS),
-                        () -> topology.lab()
-                                .leader()
-                                .filter(status -> status.node().equals(topology.standby()) && status.recovering())
-                                .flatMap(status -> status.node(topology.leader()))
-                                .filter(AgentStatus.Node::hot)
-                                .isPresent()),
-                _ -> {});
+                role + " reboots",
+                topology -> topology.lab().shutDown(topology.name(role)),
+                topology -> topology.lab().powerOn(topology.name(role)));
+    }
+
+    /** Kills the new leader's mfsmaster during its recovery, as soon as the former leader could replace it. */
+    static Fault killDuringRecovery() {
+        return step("kill -9 of the next mfsmaster during its recovery", topology -> {
+            Lab lab = topology.lab();
+            String successor = Await.value(
+                    "an active recovery with " + topology.leader() + " as a hot standby",
+                    Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS),
+                    () -> lab.leader()
+                            .filter(status -> !status.node().equals(topology.leader()) && status.recovering())
+                            .filter(status -> status.node(topology.leader())
+                                    .filter(AgentStatus.Node::hot)
+                                    .isPresent())
+                            .map(AgentStatus::node));
+            Lab.requireMatch(lab.kill(successor, ProcessSelector.MFSMASTER), ProcessSelector.MFSMASTER, successor);
+        });
     }
 
     /**

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.mfsha.lab.HostFaults;
+import org.mfsha.lab.Layout;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.ProcessSelector.Named;
 import org.mfsha.lab.SurplusCopies;
@@ -116,7 +117,11 @@ enum FaultKind {
     WITNESS_CUT(WITNESS, true, NOTHING, NONE, 800, 4000, NetworkFaults::cut),
     WITNESS_FROZEN(WITNESS, true, NOTHING, NONE, 800, 4000, freeze(ALL)),
     WITNESS_DISK_FULL(WITNESS, false, NOTHING, NONE, 1000, 4000, DiskFaults::full),
-    CHUNKSERVER_FROZEN(CHUNKSERVER, false, NOTHING, NONE, 800, 4000, freeze(new Named("mfschunkserver")));
+    CHUNKSERVER_FROZEN(CHUNKSERVER, false, NOTHING, NONE, 800, 4000, freeze(new Named("mfschunkserver"))),
+    /** This kind and the next two last for longer than the 10 s after which MooseFS gives up a connection. */
+    HOST_REBOOTED(LEADER, true, NOTHING, TAKEOVER, 10_000, 15_000, Fault::reboot),
+    STANDBY_REBOOTED(STANDBY, true, NOTHING, NONE, 10_000, 15_000, Fault::reboot),
+    QUORUM_LOST(LEADER, true, AT_FAULT_START, PAUSE_AND_TAKEOVER, 12_000, 16_000, _ -> NetworkFaults.quorumLost());
 
     /**
      * The acknowledged operations that a fault may lose. mfsmaster replies to clients before it replicates an entry, so
@@ -251,6 +256,8 @@ enum FaultKind {
         return switch (this) {
             case MASTER_KILLED,
                     HOST_LOST,
+                    HOST_REBOOTED,
+                    STANDBY_REBOOTED,
                     SWITCHOVER,
                     SWITCHOVER_WITHOUT_CHUNKSERVERS,
                     SWITCHOVER_WITHOUT_ONE_CHUNKSERVER,
@@ -299,6 +306,16 @@ enum FaultKind {
         };
     }
 
+    /** Returns whether a chaos run with this layout injects the fault. */
+    boolean suits(Layout layout) {
+        return switch (this) {
+            case HOST_REBOOTED, STANDBY_REBOOTED, QUORUM_LOST -> layout.isSmall();
+            case CHUNKSERVER_FROZEN -> !layout.isSmall(); // It could overlap with the loss of the same host.
+            // MooseFS loses a chunk if all its chunkservers die during a write, because its checksums are stale.
+            default -> !layout.isSmall() || !cutsAllNodes();
+        };
+    }
+
     /** Returns whether all nodes lose power. */
     boolean cutsAllNodes() {
         return switch (this) {
@@ -311,16 +328,19 @@ enum FaultKind {
         };
     }
 
-    /** Returns whether the fault kills all processes of the candidate that has the given role. */
-    boolean killsHost(Role candidate) {
+    /** Returns whether the fault kills all processes of the node that has the given role. */
+    boolean killsHost(Role node) {
         return cutsAllNodes()
-                || (role == candidate
+                || (role == node
                         && (this == EVERYTHING_KILLED
                                 || this == HOST_LOST
                                 || this == HOST_LOST_WHILE_DELETING
                                 || this == HOST_LOST_WITH_SERVICE
                                 || this == HOST_LOST_AFTER_CLIENT_LEFT
                                 || this == STANDBY_LOST
+                                || this == WITNESS_LOST
+                                || this == HOST_REBOOTED
+                                || this == STANDBY_REBOOTED
                                 || this == HOST_LOST_DURING_COMMAND
                                 || this == STANDBY_LOST_DURING_COMMAND
                                 || this == STANDBY_DAMAGED));
@@ -402,7 +422,7 @@ enum FaultKind {
 
     /** The frozen chunkserver keeps the first recovery active until the previous leader is a hot standby again. */
     private static Fault secondTakeover(Role role) {
-        return lateChunkserver(role).and(Fault.awaitRecovery()).and(Fault.kill(STANDBY, MFSMASTER));
+        return lateChunkserver(role).and(Fault.killDuringRecovery());
     }
 
     private static Fault flap(Role role, SplittableRandom random) {

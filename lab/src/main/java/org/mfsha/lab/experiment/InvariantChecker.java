@@ -39,6 +39,10 @@ final class InvariantChecker {
     /** The proxy may refuse requests as possibly resent in one of this many takeovers. */
     private static final int TAKEOVERS_PER_REFUSAL = 20;
 
+    /** The jobs on the clients that keep writing to their files. No lost mount can have locked these. */
+    private static final Set<String> WRITING_JOBS = Set.of(
+            "images-" + Observer.NAME, "idle-" + Observer.NAME, "appends-" + Observer.NAME, "data-" + Observer.NAME);
+
     private InvariantChecker() {}
 
     /**
@@ -131,12 +135,16 @@ final class InvariantChecker {
                     slow.completion().operation() + " took ", slow.completion().nanos(), boundMillis, violations);
         }
         checkSlowestOperation(observation.locks(), metadataMillis, violations);
+        boolean hitsNodeWithChunkserver = observation.faults().stream()
+                .anyMatch(fault -> fault.hasChunkserver() && fault.planned().kind().role != Topology.Role.CHUNKSERVER);
         observation.jobs().slowestMillis().forEach((job, millis) -> {
             String subject = "an operation of the job " + job + " took ";
             if (job.startsWith(Workload.UNRELATED + "client")) {
                 checkBound(subject, millis * 1_000_000, metadataMillis, violations);
             } else if (job.equals(Workload.UNRELATED + MovingService.NAME)) {
                 checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
+            } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
+                checkBound(subject, millis * 1_000_000, dataMillis, violations);
             }
         });
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.

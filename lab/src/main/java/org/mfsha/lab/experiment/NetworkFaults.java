@@ -1,13 +1,16 @@
 package org.mfsha.lab.experiment;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.system.Commands;
 
@@ -64,6 +67,21 @@ final class NetworkFaults {
         return filter(role, "drops all outgoing packets", _ -> List.of("output oifname != lo"));
     }
 
+    /**
+     * Isolates both other voters, in all their networks. The third voter returns first, and the standby only when there
+     * is a leader again, so that the same mfsmaster usually resumes.
+     */
+    static Fault quorumLost() {
+        Duration timeout = Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS);
+        Fault leaderReturns = new Fault("", _ -> {}, topology -> topology.lab().awaitLeader(0, timeout));
+        Fault all = isolate(Role.STANDBY).and(leaderReturns).and(isolate(Role.WITNESS));
+        return new Fault("STANDBY and WITNESS are isolated, and WITNESS returns first", all.inject(), all.revert());
+    }
+
+    private static Fault isolate(Role role) {
+        return filter(role, "is isolated", _ -> List.of("input iifname != lo", "output oifname != lo"));
+    }
+
     /** Drops a random share of the packets in both directions. */
     static Fault packetLoss(Role role, int percent) {
         String chance = " != lo numgen random mod 100 < " + percent;
@@ -117,7 +135,7 @@ final class NetworkFaults {
         Host self = topology.host(role);
         String others = topology.lab().hosts().stream()
                 .filter(host -> host.hasAgent() == agents && !host.equals(self))
-                .map(Host::address)
+                .flatMap(host -> Stream.of(host.address(), PrivateNodeNetwork.ipv4(host)))
                 .collect(Collectors.joining(", ", "{ ", " }"));
         return List.of("input ip saddr " + others, "output ip daddr " + others);
     }

@@ -6,7 +6,6 @@ import java.util.stream.Stream;
 import org.mfsha.lab.control.TakeoverInfo;
 import org.mfsha.lab.experiment.JobRecorder.Jobs;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
-import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
@@ -49,7 +48,7 @@ record Observation(
      * @param revertedNanos when the fault had been reverted
      * @param synchronous whether the leader listed a synchronous standby just before the round
      * @param strict whether clients wait while there is none
-     * @param converged whether the candidates are also chunkservers
+     * @param hasChunkserver whether the fault's host runs a chunkserver
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
     record InjectedFault(
@@ -59,12 +58,11 @@ record Observation(
             long revertedNanos,
             boolean synchronous,
             boolean strict,
-            boolean converged,
+            boolean hasChunkserver,
             List<Long> powerOffNanos) {
         /** Returns whether a chunkserver may be unavailable during the fault. */
         boolean disablesChunkserver() {
-            FaultKind kind = planned.kind();
-            return kind.disablesChunkserver() || (converged && (kind.role == Role.LEADER || kind.role == Role.STANDBY));
+            return planned.kind().disablesChunkserver() || hasChunkserver;
         }
     }
 

@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -30,7 +29,6 @@ import org.mfsha.lab.experiment.Observation.InjectedFault;
 import org.mfsha.lab.experiment.Observation.LeaderHistory;
 import org.mfsha.lab.experiment.Observation.ObservedMasters;
 import org.mfsha.lab.experiment.Observation.SlowOperation;
-import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
@@ -46,7 +44,7 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  * packet capture and the agents' takeover history. Not thread-safe.
  */
 final class Observer implements AutoCloseable {
-    private static final String NAME = "chaos";
+    static final String NAME = "chaos";
     private static final int WARM_UP_OPERATIONS = 100;
     private static final int PROGRESS_OPERATIONS = 30;
     private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
@@ -97,6 +95,11 @@ final class Observer implements AutoCloseable {
         workload.awaitProgress(System.nanoTime(), WARM_UP_OPERATIONS, PROGRESS_TIMEOUT);
     }
 
+    /** See {@link Workload#overwriteIdleImages}. */
+    void overwriteIdleImages() {
+        workload.overwriteIdleImages();
+    }
+
     /** Continues a service after its fault. Returns the lines that it has lost, for {@link #observe}. */
     List<Anomaly> move(MovingService service) throws IOException, InterruptedException, TimeoutException {
         return service.moveAndVerify(recorders);
@@ -109,6 +112,7 @@ final class Observer implements AutoCloseable {
      * @param steadyStateNanos when the cluster was back in a steady state
      * @param before the topology before the round
      * @param leader the current leader
+     * @param killedHosts the hosts whose processes the faults have killed
      * @param serviceLosses see {@link #move}
      */
     Observation observe(
@@ -116,6 +120,7 @@ final class Observer implements AutoCloseable {
             long steadyStateNanos,
             Topology before,
             String leader,
+            Set<String> killedHosts,
             List<Anomaly> serviceLosses)
             throws IOException, InterruptedException, TimeoutException {
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, PROGRESS_TIMEOUT);
@@ -128,15 +133,10 @@ final class Observer implements AutoCloseable {
         }
         List<SlowOperation> slowOperations =
                 faults.stream().anyMatch(OutageBounds::mayOrphanChunkLock) ? slowDataOperations(start) : List.of();
-        for (Role role : List.of(Role.LEADER, Role.STANDBY)) {
-            boolean killed =
-                    faults.stream().anyMatch(fault -> fault.planned().kind().killsHost(role));
-            missing.addAll(
-                    Objects.requireNonNull(localClients.get(before.name(role))).verify(killed));
-            if (killed) {
-                jobs.discard(before.name(role));
-            }
+        for (Map.Entry<String, LocalClient> client : localClients.entrySet()) {
+            missing.addAll(client.getValue().verify(killedHosts.contains(client.getKey())));
         }
+        killedHosts.forEach(jobs::discard);
         Jobs applications = jobs.take();
         List<String> refusals = refusals(applications, before, leader);
         Observation observation = new Observation(

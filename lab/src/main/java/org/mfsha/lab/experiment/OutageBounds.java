@@ -1,6 +1,7 @@
 package org.mfsha.lab.experiment;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.lab.experiment.FaultKind.Outage;
 import org.mfsha.lab.experiment.Observation.InjectedFault;
@@ -174,6 +175,18 @@ final class OutageBounds {
         return faults.stream().anyMatch(OutageBounds::restartsAllAgents)
                 ? TimeUnit.MICROSECONDS.toMillis(entries * REPLAY_MICROS_PER_ENTRY)
                 : 0;
+    }
+
+    /**
+     * Returns the time that is added if the agents have a private network. A leader that loses its other link then
+     * keeps its lease, and switches over only after a while (docs/how-to/networks.md).
+     */
+    static long isolationMillis(List<InjectedFault> faults) {
+        return faults.stream()
+                .filter(fault -> Set.of(FaultKind.LINK_CUT, FaultKind.CABLE_PULLED)
+                        .contains(fault.planned().kind()))
+                .mapToLong(OutageBounds::durationMillis)
+                .sum();
     }
 
     /** Returns whether the fault may reset a client's connection to an mfsmaster that keeps serving. */

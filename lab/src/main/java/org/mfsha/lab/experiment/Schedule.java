@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -18,6 +19,8 @@ record Schedule(long seed, List<Round> rounds) {
     private static final double PAIR_PROBABILITY = 0.2;
     private static final long MAX_IDLE_MILLIS = 1500;
     private static final long MAX_DELAY_MILLIS = 600;
+    private static final List<FaultKind> RESTARTS =
+            List.of(FaultKind.HOST_LOST, FaultKind.HOST_REBOOTED, FaultKind.STANDBY_LOST, FaultKind.STANDBY_REBOOTED);
 
     /**
      * A fault and its timing.
@@ -34,15 +37,22 @@ record Schedule(long seed, List<Round> rounds) {
     }
 
     /**
-     * A group of faults that are injected together. Afterwards the cluster must return to a steady state.
+     * A group of faults that are injected together or in turn. Afterwards the cluster must return to a steady state.
      *
      * @param faults one or two faults
      * @param idleMillis the fault-free time before the round
+     * @param inTurn whether the second fault starts as soon as the cluster is complete again after the first. Its
+     *     chunks are not repaired by then
      */
-    record Round(List<PlannedFault> faults, long idleMillis) {
+    record Round(List<PlannedFault> faults, long idleMillis, boolean inTurn) {
+        /** Returns the groups of simultaneous faults, in their order. */
+        List<List<PlannedFault>> groups() {
+            return inTurn ? faults.stream().map(List::of).toList() : List.of(faults);
+        }
+
         @Override
         public String toString() {
-            return faults.stream().map(PlannedFault::toString).collect(Collectors.joining(" + "))
+            return faults.stream().map(PlannedFault::toString).collect(Collectors.joining(inTurn ? "; next, " : " + "))
                     + "; preceded by an idle time of " + idleMillis + " ms";
         }
     }
@@ -63,6 +73,44 @@ record Schedule(long seed, List<Round> rounds) {
         return new Schedule(seed, rounds);
     }
 
+    /**
+     * Returns a schedule in which every third round, starting with the first, is one that endangers small sites most.
+     * Two of three such rounds restart two hosts in turn, and the other one loses the quorum. A run of ten minutes
+     * would otherwise often have neither.
+     *
+     * @param kinds the only kinds that the additional rounds may use
+     */
+    Schedule withRoundsForSmallSite(Collection<FaultKind> kinds) {
+        SplittableRandom random = new SplittableRandom(~seed);
+        List<Round> all = new ArrayList<>();
+        for (int i = 0; i < rounds.size(); i++) {
+            if (i % 6 == 2 && kinds.contains(FaultKind.QUORUM_LOST)) {
+                all.add(new Round(List.of(planFault(FaultKind.QUORUM_LOST, 0, random)), 0, false));
+            } else if (i % 2 == 0) {
+                restartsInTurn(kinds, random).ifPresent(all::add);
+            }
+            all.add(rounds.get(i));
+        }
+        return new Schedule(seed, all);
+    }
+
+    /** The second fault is always the leader's, which is then another host than the one that has just returned. */
+    private static Optional<Round> restartsInTurn(Collection<FaultKind> kinds, SplittableRandom random) {
+        List<FaultKind> first = RESTARTS.stream().filter(kinds::contains).toList();
+        List<FaultKind> second =
+                first.stream().filter(kind -> kind.role == Topology.Role.LEADER).toList();
+        if (second.isEmpty()) {
+            return Optional.empty();
+        }
+        List<PlannedFault> faults = new ArrayList<>();
+        for (List<FaultKind> choices : List.of(first, second)) {
+            FaultKind kind = choices.get(random.nextInt(choices.size()));
+            long bootMillis = FaultKind.HOST_REBOOTED.randomDurationMillis(random);
+            faults.add(new PlannedFault(kind, kind.createFault(random), 0, bootMillis));
+        }
+        return Optional.of(new Round(faults, 0, true));
+    }
+
     private static Round generateRound(FaultKind kind, List<FaultKind> deck, SplittableRandom random) {
         List<PlannedFault> faults = new ArrayList<>(List.of(planFault(kind, 0, random)));
         if (random.nextDouble() < PAIR_PROBABILITY) {
@@ -71,7 +119,7 @@ record Schedule(long seed, List<Round> rounds) {
                 faults.add(planFault(other, random.nextLong(MAX_DELAY_MILLIS), random));
             });
         }
-        return new Round(faults, random.nextLong(MAX_IDLE_MILLIS));
+        return new Round(faults, random.nextLong(MAX_IDLE_MILLIS), false);
     }
 
     private static PlannedFault planFault(FaultKind kind, long delayMillis, SplittableRandom random) {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.ChunkserverInstance;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
@@ -30,7 +31,9 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
     enum Role {
         LEADER,
         STANDBY,
+        /** The third voter. In a trio, it is the second standby. */
         WITNESS,
+        /** The first dedicated chunkserver, or else the standby. */
         CHUNKSERVER,
         CLIENT,
         /** A host on the same network that is not involved in failover. */
@@ -103,8 +106,9 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
         for (Host host : lab.chunkserverHosts()) {
             List<HostProcess> running = lab.processes(host.name(), CHUNKSERVER);
             if (running.isEmpty()
-                    || !HostProcess.isConnected(
-                            running.getFirst().pid(), lab.spec().ports().chunkservers())) {
+                    || HostProcess.countConnections(
+                                    running.getFirst().pid(), lab.spec().ports().chunkservers())
+                            < ChunkserverInstance.on(host).size()) {
                 return false;
             }
         }
@@ -130,8 +134,14 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
         return switch (role) {
             case LEADER -> lab.host(leader);
             case STANDBY -> lab.host(standby);
-            case WITNESS -> lab.hosts(HostKind.WITNESS).getFirst();
-            case CHUNKSERVER -> lab.hosts(HostKind.CHUNKSERVER).getFirst();
+            case WITNESS ->
+                lab.hosts().stream()
+                        .filter(host ->
+                                host.hasAgent() && !List.of(leader, standby).contains(host.name()))
+                        .findFirst()
+                        .orElseThrow();
+            case CHUNKSERVER ->
+                lab.hosts(HostKind.CHUNKSERVER).stream().findFirst().orElse(lab.host(standby));
             case CLIENT -> lab.hosts(HostKind.CLIENT).getFirst();
             case UNRELATED_HOST -> lab.hosts(HostKind.METALOGGER).getFirst();
         };

@@ -130,7 +130,7 @@ final class ImageLoad extends Load {
         return anomalies;
     }
 
-    private static List<Anomaly> check(Path mount, String path, Versions versions) throws IOException {
+    static List<Anomaly> check(Path mount, String path, Versions versions) throws IOException {
         List<Anomaly> anomalies = new ArrayList<>();
         try (FileChannel file = FileChannel.open(mount.resolve(path))) {
             for (int block = 0; block < ImageHistory.BLOCKS; block++) {
@@ -146,7 +146,7 @@ final class ImageLoad extends Load {
      * Writes to one chunk of an image after another. It keeps the file open, so a write starts with the request for the
      * chunk, even while the leader withholds its replies.
      */
-    private static final class Writer {
+    static final class Writer {
         private final OperationRunner mount;
         private final ImageHistory image;
         private final boolean truncates;

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.lab.ClientTools;
+import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.StoredChunk;
 import org.mfsha.lab.system.Await;
@@ -37,6 +38,7 @@ public final class Workload implements AutoCloseable {
     private Optional<Ledger> metadata = Optional.empty();
     private Optional<Ledger> data = Optional.empty();
     private Optional<AppendLoad> appends = Optional.empty();
+    private Optional<IdleImageLoad> idleImages = Optional.empty();
 
     /** Compares a paused load with the file system. */
     private interface Check {
@@ -121,7 +123,23 @@ public final class Workload implements AutoCloseable {
         workload.add(new InboxLoad(first, consumer, inbox, barrier, observer), first, inbox);
         String retention = createDirectory(first, "retention-" + name);
         workload.add(new RetentionLoad(lab, first, retention, barrier, observer), first, retention);
+        if (lab.hosts(HostKind.CHUNKSERVER).isEmpty()) {
+            // Its writers may all wait for an absent host, and would then occupy the threads of a shared mount.
+            Path mount = lab.mountTemporarily("client1").path();
+            var idle = new IdleImageLoad(mount, createDirectory(mount, "idle-" + name), seed, barrier, observer);
+            workload.loads.add(idle);
+            workload.checks.add(newMount -> idle.check(newMount.orElseThrow()));
+            workload.idleImages = Optional.of(idle);
+        }
         return workload;
+    }
+
+    /**
+     * Starts one write to each chunk of the idle images, and returns at once. A {@link #site} has such images only if
+     * its candidates are its chunkservers.
+     */
+    public void overwriteIdleImages() {
+        idleImages.ifPresent(IdleImageLoad::overwrite);
     }
 
     /**
@@ -129,7 +147,7 @@ public final class Workload implements AutoCloseable {
      * the loads to save CPU time, but does not wait for operations that hang on a damaged chunk.
      */
     public List<String> findDamagedChunks(String name, Duration timeout) throws IOException, InterruptedException {
-        List<String> directories = Stream.of("data-", "appends-", "images-", "inbox-", "retention-")
+        List<String> directories = Stream.of("data-", "appends-", "images-", "inbox-", "retention-", "idle-")
                 .map(prefix -> prefix + name)
                 .toList();
         return barrier.runPausedIgnoringHangs(

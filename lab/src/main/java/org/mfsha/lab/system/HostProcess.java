@@ -39,7 +39,13 @@ public record HostProcess(long pid, String name, char state, List<String> argume
 
     /** Returns whether the network namespace of a process has an established TCP connection to this remote port. */
     public static boolean isConnected(long pid, int port) {
-        return tcp(pid).anyMatch(fields -> fields[3].equals(ESTABLISHED) && port(fields[2]) == port);
+        return countConnections(pid, port) > 0;
+    }
+
+    /** Counts the established TCP connections to this remote port in the network namespace of a process. */
+    public static long countConnections(long pid, int port) {
+        return tcp(pid).filter(fields -> fields[3].equals(ESTABLISHED) && port(fields[2]) == port)
+                .count();
     }
 
     private static Stream<String[]> tcp(long pid) {

@@ -14,6 +14,7 @@ import java.util.List;
  */
 public enum Signals {
     KILL,
+    TERM,
     STOP,
     CONT;
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.Layout;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.experiment.Violation.Rule;
@@ -69,11 +70,13 @@ class ChaosLabTest {
         run("full-disks", EnumSet.of(FaultKind.DISK_FULL, FaultKind.STANDBY_DISK_FULL), "on");
     }
 
-    private static void run(String name, Set<FaultKind> kinds, String synchronous) throws Exception {
+    private static void run(String name, Set<FaultKind> selected, String synchronous) throws Exception {
+        List<FaultKind> kinds =
+                selected.stream().filter(kind -> kind.suits(Layout.DEDICATED)).toList();
         long seed = ThreadLocalRandom.current().nextLong(1_000_000_000);
         Path output =
                 Path.of(System.getProperty("mfsha.root", "")).resolve("build").resolve("chaos-test-" + name);
-        System.out.println(Chaos.reproductionCommand(seed, 1, kinds, synchronous, ""));
+        System.out.println(Chaos.reproductionCommand(seed, 1, Layout.DEDICATED, kinds, synchronous, ""));
         List<RoundResult> results = new ArrayList<>();
         try (Lab lab = Lab.up(
                         LabSpec.named(TestLabs.uniqueName()).withMetaloggers(1),

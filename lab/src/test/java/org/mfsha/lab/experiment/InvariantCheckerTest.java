@@ -375,8 +375,18 @@ class InvariantCheckerTest {
         scenario.dataStallNanos = 20 * SECOND;
         assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
 
-        scenario.converged = true;
+        scenario.hasChunkserver = true;
         assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+    }
+
+    @Test
+    void boundsSingleImageWriteAfterLossOfQuorumInSmallSite() {
+        scenario.hasChunkserver = true;
+        scenario.slowestMillis = Map.of("images-chaos", 20_000L);
+        assertThat(violations(FaultKind.QUORUM_LOST)).isEmpty();
+
+        scenario.slowestMillis = Map.of("images-chaos", 141_000L);
+        assertThat(violations(FaultKind.QUORUM_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
     private static Completion failure(String error) {
@@ -408,7 +418,7 @@ class InvariantCheckerTest {
     private static final class Scenario {
         private long faultEnd = FAULT_END;
         private boolean synchronous;
-        private boolean converged;
+        private boolean hasChunkserver;
         private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
@@ -435,7 +445,14 @@ class InvariantCheckerTest {
             LoadStats other = new LoadStats(1, 0, List.of(), 1, 1, "CREATE f");
             return new Observation(
                     List.of(new InjectedFault(
-                            planned, FAULT_START, FAULT_EFFECTIVE, faultEnd, synchronous, false, converged, powerOffs)),
+                            planned,
+                            FAULT_START,
+                            FAULT_EFFECTIVE,
+                            faultEnd,
+                            synchronous,
+                            false,
+                            hasChunkserver,
+                            powerOffs)),
                     faultEnd,
                     metadata,
                     new LoadStats(1, 0, List.of(), dataStallNanos, 1, "WRITE f"),

@@ -68,6 +68,25 @@ class ScheduleTest {
     }
 
     @Test
+    void smallSiteRestartsHostsInTurnAndLosesQuorumWithinFirstRounds() {
+        List<Round> rounds =
+                Schedule.generate(7, 3, ALL).withRoundsForSmallSite(ALL).rounds();
+
+        assertThat(rounds.getFirst().groups()).hasSize(2);
+        assertThat(rounds.getFirst().faults().getLast().kind().killsHost(Role.LEADER))
+                .isTrue();
+        assertThat(rounds.get(3).faults()).map(PlannedFault::kind).containsExactly(FaultKind.QUORUM_LOST);
+    }
+
+    @Test
+    void smallSiteAddsNoExcludedKind() {
+        List<FaultKind> kinds = List.of(FaultKind.STANDBY_LOST);
+        Schedule schedule = Schedule.generate(7, 20, kinds);
+
+        assertThat(schedule.withRoundsForSmallSite(kinds)).isEqualTo(schedule);
+    }
+
+    @Test
     void schedulesOnlyRequestedFaultKinds() {
         assertThat(Schedule.generate(7, 20, EnumSet.of(FaultKind.HOST_LOST, FaultKind.LINK_CUT))
                         .rounds())

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 
@@ -21,7 +22,7 @@ class Ipv6LabTest extends SharedClusterTests {
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
             PrivateNodeNetwork.add(
-                    prepared,
+                    prepared.lab(),
                     host -> (host.kind() == HostKind.CANDIDATE ? host.address() + "+" : "")
                             + PrivateNodeNetwork.ipv6(host));
             prepared.set("w1", "HTTP_LISTEN", "::");

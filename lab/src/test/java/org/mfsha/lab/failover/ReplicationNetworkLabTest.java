@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Commands;
 
@@ -16,7 +17,7 @@ class ReplicationNetworkLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
-            PrivateNodeNetwork.add(prepared, host -> PrivateNodeNetwork.ipv4(host) + "+" + host.address());
+            PrivateNodeNetwork.add(prepared.lab(), host -> PrivateNodeNetwork.ipv4(host) + "+" + host.address());
             prepared.setOnCandidates("SYNCHRONOUS", "strict");
         });
     }

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
@@ -28,7 +29,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
-            PrivateNodeNetwork.add(prepared, SecondNetworkLabTest::bothAddresses);
+            PrivateNodeNetwork.add(prepared.lab(), SecondNetworkLabTest::bothAddresses);
         });
     }
 
@@ -44,7 +45,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
     @BeforeEach
     void awaitBothNetworks() throws Exception {
         for (String node : NODES) {
-            PrivateNodeNetwork.heal(cluster, node);
+            PrivateNodeNetwork.link(cluster.lab().host(node)).heal();
         }
         for (String node : NODES) {
             cluster.awaitNoProblem(node, "link-failed");
@@ -81,7 +82,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
     @Test
     void reportsFailureOfSecondNetworkAndKeepsLeader() throws Exception {
         long fault = System.nanoTime();
-        PrivateNodeNetwork.cut(cluster, leader);
+        PrivateNodeNetwork.link(cluster.lab().host(leader)).cut();
 
         cluster.awaitProblem(
                 standby,
@@ -167,7 +168,7 @@ class SecondNetworkLabTest extends SharedClusterTests {
         cluster.awaitProblem(standby, "link-failed", "w1");
 
         long fault = System.nanoTime();
-        PrivateNodeNetwork.cut(cluster, leader);
+        PrivateNodeNetwork.link(cluster.lab().host(leader)).cut();
         cluster.lab().powerOff(leader);
 
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);

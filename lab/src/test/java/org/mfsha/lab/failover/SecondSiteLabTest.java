@@ -69,7 +69,7 @@ class SecondSiteLabTest {
 
     @Test
     void distantStandbyAffectsNeitherClientsNorFailback(@TempDir Path directory) throws Exception {
-        RemoteWitnessLabTest.insertSlowLink(lab.host(REMOTE), directory);
+        RemoteWitnessLabTest.insertSlowLink(lab.host(REMOTE));
 
         cluster.setOnCandidates("FAILBACK_SECONDS", "3");
         lab.startAll();

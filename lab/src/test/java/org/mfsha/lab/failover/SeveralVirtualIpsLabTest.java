@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.Await;
 
@@ -26,7 +27,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
     protected Cluster startCluster() throws Exception {
         return Cluster.start(Cluster.spec(), prepared -> {
             PrivateNodeNetwork.connect(
-                    prepared,
+                    prepared.lab(),
                     prepared.lab().hosts().stream()
                             .filter(host -> host.kind() != HostKind.WITNESS)
                             .toList());
@@ -45,7 +46,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
     @AfterEach
     void restoreSecondNetwork() throws Exception {
         for (String candidate : cluster.candidates()) {
-            PrivateNodeNetwork.heal(cluster, candidate);
+            PrivateNodeNetwork.link(cluster.lab().host(candidate)).heal();
         }
     }
 
@@ -60,7 +61,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
         try (ClientWorkload workload = new ClientWorkload(cluster)) {
             cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
             long fault = System.nanoTime();
-            PrivateNodeNetwork.cut(cluster, leader);
+            PrivateNodeNetwork.link(cluster.lab().host(leader)).cut();
             cluster.lab().powerOff(leader);
 
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
@@ -71,7 +72,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
             cluster.lab().powerOn(leader);
             cluster.awaitLog(leader, "hot standby is loaded");
             Await.until("the stale address to be removed", Cluster.TIMEOUT, () -> !hasSecondVirtualIp(leader));
-            PrivateNodeNetwork.heal(cluster, leader);
+            PrivateNodeNetwork.link(cluster.lab().host(leader)).heal();
             cluster.awaitHot(leader);
             long switchover = System.nanoTime();
             cluster.lab().switchover(Optional.of(leader));
@@ -105,7 +106,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
 
     @Test
     void leaderWithoutSecondLinkSwitchesOverButStillTakesOverAsLastResort() throws Exception {
-        PrivateNodeNetwork.unplug(cluster, leader);
+        PrivateNodeNetwork.link(cluster.lab().host(leader)).unplug();
         long second = cluster.awaitLeaderAbove(epoch).epoch();
         cluster.awaitNotReady(standby, leader, "no-secondary-link", "eth1");
 

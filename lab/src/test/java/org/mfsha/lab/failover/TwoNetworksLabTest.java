@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.control.AgentStatus;
 
 /**
@@ -15,7 +16,8 @@ class TwoNetworksLabTest extends SharedClusterTests {
 
     @Override
     protected Cluster startCluster() throws Exception {
-        return Cluster.start(Cluster.spec(), prepared -> PrivateNodeNetwork.add(prepared, PrivateNodeNetwork::ipv4));
+        return Cluster.start(
+                Cluster.spec(), prepared -> PrivateNodeNetwork.add(prepared.lab(), PrivateNodeNetwork::ipv4));
     }
 
     @Test

@@ -1,25 +1,26 @@
-package org.mfsha.lab.failover;
+package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.NetworkNamespace;
 
 /** Sets up a second network, with IPv4 and IPv6, for the cluster nodes or for other hosts. */
-final class PrivateNodeNetwork {
+public final class PrivateNodeNetwork {
     private static final String BRIDGE = "br1";
 
     private PrivateNodeNetwork() {}
 
-    static String ipv4(Host host) {
+    /** Returns a host's IPv4 address in the second network. */
+    public static String ipv4(Host host) {
         return host.address().replace("10.77.0.", "10.79.0.");
     }
 
-    static String ipv6(Host host) {
+    /** Returns a host's IPv6 address in the second network. */
+    public static String ipv6(Host host) {
         return host.address().replace("10.77.0.", "fd79::");
     }
 
@@ -28,9 +29,9 @@ final class PrivateNodeNetwork {
      *
      * @param addresses returns the addresses under which a node is listed in the configuration
      */
-    static void add(Cluster cluster, Function<Host, String> addresses) throws IOException, InterruptedException {
-        var nodes = cluster.lab().hosts().stream().filter(Host::hasAgent).toList();
-        connect(cluster, nodes);
+    public static void add(Lab lab, Function<Host, String> addresses) throws IOException, InterruptedException {
+        var nodes = lab.hosts().stream().filter(Host::hasAgent).toList();
+        connect(lab, nodes);
         for (Host host : nodes) {
             if (addresses.apply(host).contains(ipv6(host))) {
                 Commands.run(host.namespace()
@@ -47,8 +48,8 @@ final class PrivateNodeNetwork {
     }
 
     /** Creates the second network, and connects the given hosts to it with their {@link #ipv4} addresses on eth1. */
-    static void connect(Cluster cluster, List<Host> hosts) throws IOException, InterruptedException {
-        NetworkNamespace wire = cluster.lab().bridgeNamespace();
+    public static void connect(Lab lab, List<Host> hosts) throws IOException, InterruptedException {
+        NetworkNamespace wire = lab.bridgeNamespace();
         wire.ip("link", "add", BRIDGE, "type", "bridge", "stp_state", "0", "forward_delay", "0", "mcast_snooping", "0");
         wire.ip("link", "set", BRIDGE, "up");
         for (Host host : hosts) {
@@ -56,7 +57,7 @@ final class PrivateNodeNetwork {
             wire.ip(
                     "link",
                     "add",
-                    port(host.name()),
+                    link(host).device(),
                     "type",
                     "veth",
                     "peer",
@@ -64,29 +65,20 @@ final class PrivateNodeNetwork {
                     "eth1",
                     "netns",
                     namespace.name());
-            heal(cluster, host.name());
+            link(host).heal();
+            Files.createFile(host.directory().resolve(BRIDGE));
             namespace.ip("link", "set", "eth1", "up");
             namespace.ip("addr", "add", ipv4(host) + "/24", "dev", "eth1");
         }
     }
 
-    /** Takes the link of a host in the second network down. */
-    static void unplug(Cluster cluster, String host) throws IOException, InterruptedException {
-        cluster.lab().bridgeNamespace().ip("link", "set", port(host), "down");
+    /** Returns the link of a host in the second network. */
+    public static Link link(Host host) {
+        return new Link(host, host.name() + "-nodes", BRIDGE);
     }
 
-    /**
-     * Disconnects a host from the second network. Its interface keeps the carrier, so the host sees no link failure.
-     */
-    static void cut(Cluster cluster, String host) throws IOException, InterruptedException {
-        cluster.lab().bridgeNamespace().ip("link", "set", port(host), "nomaster");
-    }
-
-    static void heal(Cluster cluster, String host) throws IOException, InterruptedException {
-        cluster.lab().bridgeNamespace().ip("link", "set", port(host), "master", BRIDGE, "up");
-    }
-
-    private static String port(String host) {
-        return host + "-nodes";
+    /** Returns whether a host has an interface in the second network. */
+    public static boolean has(Host host) {
+        return Files.exists(host.directory().resolve(BRIDGE));
     }
 }

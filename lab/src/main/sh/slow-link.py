@@ -4,9 +4,10 @@ slow-link.py INTERFACE INTERFACE DELAY_MILLIS LOST_PERCENT
 Runs until it is killed. Replaces tc-netem(8) on kernels that lack it.
 The lost frames are evenly spaced in each direction, so that no test depends on how many are lost in a row.
 """
-import collections, os, pathlib, select, socket, sys, time
+import collections, contextlib, errno, os, pathlib, select, socket, sys, time
 
 SOL_PACKET, PACKET_VNET_HDR, PACKET_OUTGOING, ETH_P_ALL = 263, 15, 4, 3  # linux/if_packet.h, linux/if_ether.h
+SO_RCVBUFFORCE = 33  # asm-generic/socket.h
 MAX_FRAME_BYTES = 70_000
 
 
@@ -14,8 +15,18 @@ def open_link(name):
     link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL))
     # Frames between virtual interfaces have no checksums yet; the virtio header carries this information.
     link.setsockopt(SOL_PACKET, PACKET_VNET_HDR, 1)
+    link.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 100 * MAX_FRAME_BYTES)
     link.bind((name, ETH_P_ALL))
     return link
+
+
+@contextlib.contextmanager
+def losing_frames_while_unplugged():
+    try:
+        yield
+    except OSError as error:
+        if error.errno not in (errno.ENETDOWN, errno.ENOBUFS, errno.ENXIO):
+            raise
 
 
 def raise_priority():
@@ -37,12 +48,14 @@ print("open", flush=True)
 while True:
     wait = max(0, in_flight[0][0] - time.monotonic()) if in_flight else None
     for link in select.select([left, right], [], [], wait)[0]:
-        frame, source = link.recvfrom(MAX_FRAME_BYTES)
-        if source[2] == PACKET_OUTGOING:
-            continue
-        received[link] += 1
-        if received[link] * lost_percent % 100 >= lost_percent:
-            in_flight.append((time.monotonic() + delay, right if link is left else left, frame))
+        with losing_frames_while_unplugged():
+            frame, source = link.recvfrom(MAX_FRAME_BYTES)
+            if source[2] == PACKET_OUTGOING:
+                continue
+            received[link] += 1
+            if received[link] * lost_percent % 100 >= lost_percent:
+                in_flight.append((time.monotonic() + delay, right if link is left else left, frame))
     while in_flight and in_flight[0][0] <= time.monotonic():
         _, link, frame = in_flight.popleft()
-        link.send(frame)
+        with losing_frames_while_unplugged():
+            link.send(frame)
