@@ -75,7 +75,7 @@ sanitize: ## Test the interposer and the replication library with AddressSanitiz
 fuzz: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
-	@$(JAVA_ENV) $(MVN) -pl agent -am test-compile dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
+	@$(JAVA_ENV) $(MVN) -pl agent -am package -DskipTests dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
 	    || { grep ERROR build/fuzzers/build.log | head -40 >&2; exit 1; }
 	@scripts/fuzz $(FUZZ_ARGS)
 

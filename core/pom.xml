@@ -19,6 +19,7 @@
     <mfsha.coverage.branches>0.88</mfsha.coverage.branches>
     <!-- The exhaustive search and the simulation run long enough to benefit from both JIT compilers. -->
     <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m</mfsha.test.argLine>
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

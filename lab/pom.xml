@@ -17,6 +17,8 @@
   <properties>
     <mfsha.coverage.lines>0.49</mfsha.coverage.lines>
     <mfsha.coverage.branches>0.43</mfsha.coverage.branches>
+    <!-- One cluster uses most of one CPU. -->
+    <forkCount>2</forkCount>
     <!-- The lab is not shipped, and it passes results around as untyped maps. -->
     <mfsha.nullaway>-Xep:NullAway:OFF</mfsha.nullaway>
     <!-- Runs regression, packaging and failover first and short tests last, so no fork is idle for long at the end. -->

@@ -1,12 +1,14 @@
 package org.mfsha.lab.failover;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import org.assertj.core.api.SoftAssertions;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
@@ -139,19 +141,19 @@ final class ClientWorkload implements AutoCloseable {
         long now = System.nanoTime();
         List<Anomaly> missing = workload.verify(HUNG_OPERATION_TIMEOUT);
         long slack = Math.min(MAX_SLACK_NANOS, STALL_FACTOR * maxStallNanos);
-        SoftAssertions.assertSoftly(softly -> {
-            softly.assertThat(workload.metadataStats(faultNanos, now).errors())
-                    .as("failed metadata operations")
-                    .isEmpty();
-            softly.assertThat(workload.dataStats(faultNanos, now).errors())
-                    .as("failed data operations")
-                    .isEmpty();
-            softly.assertThat(unexpectedLosses(missing, permittedLoss, slack, faultNanos))
-                    .as(Cluster.SAFETY_VIOLATION
-                            + ": acknowledged operations that were lost; the longest stall of the test machine was "
-                            + TimeUnit.NANOSECONDS.toMillis(maxStallNanos) + " ms")
-                    .isEmpty();
-        });
+        // AssertJ's SoftAssertions would need seconds of CPU time to generate its classes.
+        assertAll(
+                () -> assertThat(workload.metadataStats(faultNanos, now).errors())
+                        .as("failed metadata operations")
+                        .isEmpty(),
+                () -> assertThat(workload.dataStats(faultNanos, now).errors())
+                        .as("failed data operations")
+                        .isEmpty(),
+                () -> assertThat(unexpectedLosses(missing, permittedLoss, slack, faultNanos))
+                        .as(Cluster.SAFETY_VIOLATION
+                                + ": acknowledged operations that were lost; the longest stall of the test machine was "
+                                + TimeUnit.NANOSECONDS.toMillis(maxStallNanos) + " ms")
+                        .isEmpty());
         maxStallNanos = 0;
     }
 
