@@ -114,7 +114,7 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer
                 .problem()
                 .map(reason -> "the interposer is inactive, so mfsmaster's replies cannot be held: " + reason
-                        + "; if the problem remains, restart the agent");
+                        + ", and restart the agent");
     }
 
     /** Waits until mfsmaster has been started and returns its process id. */
