@@ -31,8 +31,6 @@ import org.mfsha.moosefs.recovery.Deletion;
  * <p>A deletion is <i>inherited</i> if the chunkserver's reply can no longer arrive, because an earlier leader sent the
  * command or because its connection has closed. It then stays in all records until a leader has verified its result. A
  * superfluous entry is harmless, so nodes do not confirm the removal of entries.
- *
- * <p>If the commands of an mfsmaster are not recorded, one entry stands for all of them ({@link Deletion#unrecorded}).
  */
 public final class DeletionRecord {
     /** The time after which a request to another node is repeated. */
@@ -115,11 +113,6 @@ public final class DeletionRecord {
 
     private long lastQuery;
 
-    /** The entry that stands for the commands of this leader's own mfsmaster, if they are not recorded. */
-    private Optional<Deletion> unrecorded = Optional.empty();
-
-    private boolean unrecordedIsUnconfirmed;
-
     /** The cluster as this node sees it. The methods are called with the record's lock held, and must not block. */
     public interface Environment {
         /** Returns the names of the other nodes. */
@@ -175,22 +168,6 @@ public final class DeletionRecord {
         entries.keySet().forEach(this::inherit);
     }
 
-    /** Records that an unmanaged mfsmaster has served until now. Call this before {@link #startServing}. */
-    public synchronized void addUnmanagedMaster(long now) {
-        add(Deletion.unrecorded(0), now);
-    }
-
-    /**
-     * Keeps an entry in all records. It shows the next leader that the commands of this leader's mfsmaster are not
-     * recorded. Call this directly after {@link #startServing}.
-     */
-    public synchronized void announceUnrecorded(long now) {
-        var entry = Deletion.unrecorded(now);
-        unrecorded = Optional.of(entry);
-        unrecordedIsUnconfirmed = true;
-        offer(entry, () -> unrecordedIsUnconfirmed = false, now);
-    }
-
     private void inherit(Deletion deletion) {
         evictable.remove(deletion);
         inherited.add(deletion);
@@ -209,8 +186,7 @@ public final class DeletionRecord {
      */
     public synchronized void connectionsListed(Set<Long> open, long listedAt) {
         entries.forEach((deletion, addedAt) -> {
-            boolean closed = !deletion.isUnrecorded() && !open.contains(deletion.connection());
-            if (serving && listedAt - addedAt > 0 && closed) {
+            if (serving && listedAt - addedAt > 0 && !open.contains(deletion.connection())) {
                 inherit(deletion);
             }
         });
@@ -219,8 +195,6 @@ public final class DeletionRecord {
     /** Ends the leader's work. The commands that are still held are never released. */
     public synchronized void stopServing() {
         serving = false;
-        unrecorded = Optional.empty();
-        unrecordedIsUnconfirmed = false;
         refreshedUpTo = Optional.empty();
         evictable.addAll(inherited);
         Stream.of(held, unconfirmed, unsent, unsentFinished, inherited, collectedFrom, silent)
@@ -363,7 +337,6 @@ public final class DeletionRecord {
      */
     public synchronized void advance(long now) {
         if (serving) {
-            unrecorded.ifPresent(entry -> add(entry, now)); // Its lifetime starts when this node stops serving.
             sendUpdates(now);
             repeatUpdates(now);
             releaseConfirmed(now);
@@ -490,12 +463,9 @@ public final class DeletionRecord {
 
     /**
      * Returns whether this leader has collected the deletion records of enough voters for {@link #inherited} to be
-     * complete. After {@link #announceUnrecorded}, a quorum must also have confirmed that entry.
+     * complete.
      */
     public synchronized boolean isCollected(long now) {
-        if (unrecordedIsUnconfirmed) {
-            return false;
-        }
         List<String> voters = environment.peers().stream()
                 .filter(node -> environment.isVoter(node) && keepers.getOrDefault(node, true))
                 .toList();

@@ -208,9 +208,6 @@ public final class LeaderController {
     private ActiveMaster promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
             throws IOException, InterruptedException {
         boolean adopted = adoption.isPresent();
-        if (adopted || request.previousLeader().isEmpty()) {
-            cluster.deletions().addUnmanagedMaster(BootClock.nanos());
-        }
         var fetched = reservations.fetch(request, adoption);
         Config settings = config.get(); // A concurrent reload takes effect after the takeover.
         GuardedMaster master = standby.master();

@@ -237,38 +237,6 @@ class DeletionRecordTest {
     }
 
     @Test
-    void leaderThatDoesNotRecordIsNotReadyUntilQuorumKnowsThat() {
-        m1.reachable = false;
-        m1.record.announceUnrecorded(now);
-        run(200);
-        assertThat(m1.record.isCollected(now)).isFalse();
-
-        m1.reachable = true;
-        m2.reachable = false;
-        run(100);
-        assertThat(m1.record.isCollected(now)).isTrue();
-        assertThat(takeOver(m1, m2)).singleElement().matches(Deletion::isUnrecorded);
-    }
-
-    @Test
-    void entryOfLeaderThatDoesNotRecordStaysForAsLongAsItServes() {
-        m1.record.addUnmanagedMaster(now);
-        m1.serve();
-        m1.record.announceUnrecorded(now);
-        m1.record.finished(m1.record.inherited());
-        run(2 * Duration.ofNanos(DeletionRecord.LIFETIME).toMillis());
-        m1.record.connectionsListed(Set.of(), now + 1);
-        assertThat(m1.record.inherited()).isEmpty();
-
-        assertThat(takeOver(m1, m2)).singleElement().matches(Deletion::isUnrecorded);
-        m2.record.finished(m2.record.inherited());
-        run(100);
-        m2.serve();
-        run(100);
-        assertThat(m2.record.inherited()).isEmpty();
-    }
-
-    @Test
     void deletionsSurviveSecondTakeoverUntilVerified() {
         List<Deletion> many = LongStream.range(0, 3L * Deletions.MAX_ENTRIES)
                 .mapToObj(chunk -> new Deletion(CONNECTION, chunk))

@@ -165,7 +165,6 @@ final class DeletionSimulation {
     private final class Leader {
         final Node node;
         final DeletionRecord record;
-        final Optional<Command> unrecorded;
         final List<Long> connections =
                 new ArrayList<>(Stream.generate(() -> ++lastConnection).limit(2).toList());
         final Deque<Command> held = new ArrayDeque<>();
@@ -185,10 +184,9 @@ final class DeletionSimulation {
         /** Whether this leader has kept its lease while the confirmations of a command timed out. */
         boolean mayIgnoreQuorum;
 
-        Leader(Node node, boolean hasInterposer) {
+        Leader(Node node) {
             this.node = node;
             this.record = node.record;
-            this.unrecorded = hasInterposer ? Optional.empty() : Optional.of(new Command(Deletion.unrecorded(now)));
         }
 
         boolean hasLease() {
@@ -205,7 +203,7 @@ final class DeletionSimulation {
             if (now % HEARTBEAT == 0 && stopAt == Long.MAX_VALUE && (paused || node.reachesQuorum())) {
                 leaseUntil = now + LEASE;
             }
-            if (deleting && collected && unrecorded.isEmpty() && random.nextInt(10) == 0) {
+            if (deleting && collected && random.nextInt(10) == 0) {
                 delete();
             }
             if (deleting && random.nextInt(300) == 0) {
@@ -220,7 +218,6 @@ final class DeletionSimulation {
                 collected = true;
                 informativeTakeovers += expected.isEmpty() ? 0 : 1;
                 checkInherited();
-                unrecorded.ifPresent(this::sent);
             }
             if (now % VERIFIER_INTERVAL == 0) {
                 verify();
@@ -287,7 +284,7 @@ final class DeletionSimulation {
 
         private void advance() {
             lastWithoutLease = hasLease() ? lastWithoutLease : now;
-            Optional<Command> oldest = collected ? Optional.ofNullable(held.peekFirst()) : unrecorded;
+            Optional<Command> oldest = Optional.ofNullable(held.peekFirst());
             if (oldest.isPresent()) {
                 long waited = now - Math.max(oldest.get().offeredAt, lastWithoutLease);
                 mayIgnoreQuorum |= waited >= LEASE + DeletionRecord.HOLD_MARGIN;
@@ -306,7 +303,6 @@ final class DeletionSimulation {
                 expected.removeAll(inherited);
                 check(false, node.name + " has not inherited " + expected);
             }
-            unrecorded.ifPresent(own -> check(!inherited.contains(own.deletion), "a leader inherited its own entry"));
             expected.addAll(inherited);
             return inherited;
         }
@@ -399,9 +395,7 @@ final class DeletionSimulation {
         check(leader.collected, "the records have not been collected");
 
         pass(Math.max(MAX_DELETION_TIME, MAX_STOP_DELAY + SimulatedDatagrams.MAX_DELAY) + 2 * VERIFIER_INTERVAL);
-        List<Deletion> own =
-                leader.unrecorded.stream().map(command -> command.deletion).toList();
-        check(own.containsAll(unresolved.keySet()), "commands are still unresolved");
+        check(unresolved.isEmpty(), "commands are still unresolved");
         check(leader.record.inherited().isEmpty(), "deletions are still inherited");
 
         // A node that has missed the removal of an entry keeps it until it expires.
@@ -410,7 +404,7 @@ final class DeletionSimulation {
         pass(REFRESH_BOUND);
         for (Node node : nodes.values()) {
             List<Deletion> left = node.page(List.of());
-            check(left.equals(own), node.name + " has the record " + left);
+            check(left.isEmpty(), node.name + " has the record " + left);
         }
     }
 
@@ -443,7 +437,6 @@ final class DeletionSimulation {
     private void takeOver(Node node) {
         depose();
         leader.awaited.clear();
-        leader.unrecorded.ifPresent(Command::endLater);
         serving.stream().filter(each -> each.node == node).toList().forEach(Leader::stop);
         unresolved.values().removeIf(command -> command.exposed);
         startLeader(node);
@@ -453,19 +446,9 @@ final class DeletionSimulation {
     }
 
     private void startLeader(Node node) {
-        if (deleting && random.nextInt(8) == 0) {
-            var adopted = new Command(Deletion.unrecorded(0));
-            adopted.exposed = true;
-            adopted.endLater();
-            unresolved.put(adopted.deletion, adopted);
-            node.record.addUnmanagedMaster(now);
-        }
-        leader = new Leader(node, random.nextInt(5) > 0);
+        leader = new Leader(node);
         serving.add(leader);
         node.record.startServing(now);
-        if (leader.unrecorded.isPresent()) {
-            node.record.announceUnrecorded(now);
-        }
     }
 
     private Node anyVoter() {

@@ -167,9 +167,6 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void reset(List<TcpConnections.Connection> connections) {}
-
-    @Override
     public void unblockClients() throws IOException {
         calls.run("unblock clients");
     }

@@ -13,26 +13,6 @@ public record Deletion(long connection, long chunk) implements Comparable<Deleti
     private static final Comparator<Deletion> ORDER =
             Comparator.comparingLong(Deletion::connection).thenComparingLong(Deletion::chunk);
 
-    /**
-     * Returns an entry that stands for all deletions of an mfsmaster whose commands are not recorded. Release 0.3.0
-     * takes it for the deletion of the chunk {@code id} at an unknown address, which it verifies and forgets.
-     *
-     * @param id distinguishes the entries of different masters
-     */
-    public static Deletion unrecorded(long id) {
-        return new Deletion(0, id);
-    }
-
-    /** Returns whether this entry was created by {@link #unrecorded}. */
-    public boolean isUnrecorded() {
-        return connection == 0;
-    }
-
-    /** Returns whether the chunkserver that now has the given connection may have received this command. */
-    boolean mayHaveReached(long current) {
-        return isUnrecorded() || current >> Short.SIZE == connection >> Short.SIZE;
-    }
-
     /** Returns the {@link #connection} from an IPv4 address, given in network byte order, and a port. */
     public static long connectionOf(byte[] address, int port) {
         return Integer.toUnsignedLong(ByteBuffer.wrap(address).getInt()) << Short.SIZE | port;

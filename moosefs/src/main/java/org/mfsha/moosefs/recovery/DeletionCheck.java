@@ -28,8 +28,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  *
  * <p>However, a chunkserver that is asked for a chunk which it lacks reports this to its master, which then forgets the
  * copy (hddspacemgr.c, hdd_chunk_get; 3.0.117 and 4.59.2). The caller therefore requests each such chunk from its
- * chunkserver until several replies in a row agree. {@link SecondRegistration} handles the deletions about
- * which the caller cannot ask.
+ * chunkserver until several replies in a row agree.
  */
 public final class DeletionCheck {
     /**
@@ -52,7 +51,6 @@ public final class DeletionCheck {
     private final Map<Copy, Replies> replies = new HashMap<>();
     private final Map<Deletion, Long> knownSince = new HashMap<>();
     private final Map<String, List<Chunkserver>> serversBySource = new HashMap<>();
-    private final Set<String> answered = new HashSet<>();
     private List<Chunkserver> servers = List.of();
     private Set<String> sources = Set.of();
     private OptionalLong registeredAt = OptionalLong.empty();
@@ -104,9 +102,6 @@ public final class DeletionCheck {
      * address than the one from which it connects (CSSERV_LISTEN_HOST, REMAP_BITS), and a host can have several.
      */
     private List<Chunkserver> receivers(Deletion deletion) {
-        if (deletion.isUnrecorded()) {
-            return List.of(); // SecondRegistration has handled it when the registration finishes.
-        }
         return serversBySource.computeIfAbsent(
                 deletion.address(),
                 source -> servers.stream().noneMatch(server -> server.address().equals(source))
@@ -184,7 +179,6 @@ public final class DeletionCheck {
 
     /** Records a chunkserver's reply to a request that was {@link #due}. */
     public void replied(Chunkserver server, long chunk, Presence presence, long now) {
-        answered.add(server.endpoint());
         replies.merge(
                 new Copy(server.endpoint(), chunk),
                 new Replies(presence, presence == Presence.UNKNOWN ? 0 : 1, now),
@@ -220,22 +214,6 @@ public final class DeletionCheck {
                 collected
                         ? "chunkservers to finish " + inherited.size() + " deletions of the previous leader"
                         : "the other nodes to report the deletions of the previous leader");
-    }
-
-    /**
-     * Returns the deletions that requests have not been able to verify so far. Either their chunks are unknown, or
-     * their chunkserver has not answered any request, usually because of a firewall.
-     */
-    public List<Deletion> unverifiable(Collection<Deletion> inherited) {
-        return inherited.stream()
-                .filter(deletion -> {
-                    List<String> connected = receivers(deletion).stream()
-                            .filter(Chunkserver::connected)
-                            .map(Chunkserver::endpoint)
-                            .toList();
-                    return connected.isEmpty() || !answered.containsAll(connected);
-                })
-                .toList();
     }
 
     /**

@@ -65,8 +65,7 @@ public final class Registration {
     }
 
     /**
-     * The state of registration. Immutable. The flags {@code finished} and {@code settled} never return to false.
-     * {@code writable} and {@code spaceKnown} do so only before that, during a {@link SecondRegistration}.
+     * The state of registration. Immutable. The flags from {@code writable} on never return to false.
      *
      * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it
      *     is in maintenance or its host was lost
@@ -119,13 +118,6 @@ public final class Registration {
     private Optional<Long> replicatingAt = Optional.empty();
     private Optional<Sample> firstCopies = Optional.empty();
     private boolean finished;
-    private boolean postponed;
-    private Optional<Long> interruptedAt = Optional.empty();
-
-    /** The number of chunkservers that were connected before an interruption; 0 once they have all returned. */
-    private int returning;
-
-    private int samplesSinceReturn;
 
     private record Sample(long copies, long at) {}
 
@@ -145,8 +137,7 @@ public final class Registration {
         responding = true;
         // Neither new chunks nor a chunkserver that keeps reconnecting can lower this minimum.
         long missing = counters.expectedCopies() - counters.registeredCopies();
-        // After an interruption, the master forgets copies gradually (chunks.c, chunk_server_disconnection_loop).
-        if (missing < fewestMissing || wasInterruptedWithin(STALL_TIMEOUT, now)) {
+        if (missing < fewestMissing) {
             fewestMissing = missing;
             lastCopyAt = now;
         }
@@ -161,11 +152,6 @@ public final class Registration {
                         .count();
         scanning = missing > 0 && list.servers().stream().anyMatch(server -> server.connected() && !server.hasDisks());
         absent = connected < list.servers().size();
-        // One sample is not enough. It may precede the master's notice of the reset, or the chunkserver's labels.
-        samplesSinceReturn = connected >= returning ? samplesSinceReturn + 1 : 0;
-        if (samplesSinceReturn >= 2) {
-            returning = 0;
-        }
         if (connected > maxConnected) {
             maxConnected = connected;
             lastArrivalAt = now;
@@ -188,31 +174,6 @@ public final class Registration {
         lastArrivalAt = now;
     }
 
-    /** Sets whether the registration must not finish yet, because a {@link SecondRegistration} may follow. */
-    void postponeEnd(boolean postpone) {
-        postponed = postpone;
-    }
-
-    /** Records that chunkservers are being disconnected on purpose. Writes wait until they have returned. */
-    void interrupt(long now) {
-        returning = Math.max(returning, connected);
-        samplesSinceReturn = 0;
-        interruptedAt = Optional.of(now);
-        writableAt = Optional.empty();
-    }
-
-    private boolean wasInterruptedWithin(long nanos, long now) {
-        return interruptedAt.isPresent() && now - interruptedAt.get() < nanos;
-    }
-
-    /** Returns false only if all known chunkservers have registered, and the master counts no surplus copy. */
-    boolean mayHaveSurplusCopies() {
-        return completeAt.isEmpty()
-                || absent
-                || isRegistering()
-                || chunks.map(ChunkProgress::mayHaveSurplus).orElse(true);
-    }
-
     /** Records that the master has been allowed to replicate. */
     public void replicationAllowed(long now) {
         replicatingAt = replicatingAt.or(() -> Optional.of(now));
@@ -227,17 +188,11 @@ public final class Registration {
         boolean timedOut = writeTimedOut
                 && sinceLastArrival >= expectation.replicationTimeout().toNanos();
         boolean complete = completeAt.isPresent() || timedOut;
-        long writeTimeout = expectation.writeTimeout().toNanos();
-        boolean writesWait = returning > 0 && wasInterruptedWithin(writeTimeout, now);
-        boolean endWaits = returning > 0
-                && wasInterruptedWithin(
-                        Math.max(writeTimeout, expectation.replicationTimeout().toNanos()), now);
-        if (writableAt.isEmpty()
-                && !writesWait
-                && (complete || (writeTimedOut && (connected > 0 || chunks.isEmpty())))) {
+        if (writableAt.isEmpty() && (complete || (writeTimedOut && (connected > 0 || chunks.isEmpty())))) {
+
             writableAt = Optional.of(now);
         }
-        finished |= complete && !postponed && !endWaits && (!isRegistering() || stalledFor(now) >= stallTimeout());
+        finished |= complete && (!isRegistering() || stalledFor(now) >= stallTimeout());
         boolean spaceKnown =
                 writableAt.filter(since -> now - since >= SPACE_DELAY).isPresent();
         return new Progress(
@@ -280,10 +235,7 @@ public final class Registration {
             return "a chunkserver that registers no missing copies and may be scanning a disk, for another "
                     + Duration.ofNanos(stallTimeout() - stalledFor(now)).toSeconds() + " s";
         }
-        if (postponed && completeAt.isPresent() && !isRegistering()) {
-            return "the previous master's deletions of chunk copies to end, which can take half a minute";
-        }
-        return (completeAt.isEmpty() || returning > 0) && !isRegistering()
+        return completeAt.isEmpty() && !isRegistering()
                 ? "chunkservers to reconnect"
                 : "chunkservers to register their chunks";
     }

@@ -143,26 +143,4 @@ class DeletionCheckTest {
         assertThat(check.blocker(false, List.of(), now)).isPresent();
         assertThat(check.blocker(true, List.of(), now)).isEmpty();
     }
-
-    @Test
-    void deletionIsUnverifiableUntilItsChunkserverHasAnswered() {
-        assertThat(check.unverifiable(ON_FIRST)).isEqualTo(ON_FIRST);
-        registered(FIRST, SECOND);
-        assertThat(check.unverifiable(ON_FIRST)).isEqualTo(ON_FIRST);
-
-        reply(UNKNOWN);
-        assertThat(check.unverifiable(ON_FIRST)).isEmpty();
-    }
-
-    @Test
-    void unrecordedDeletionsAreNeverRequestedAndEndWithTheRegistration() {
-        List<Deletion> unrecorded = List.of(Deletion.unrecorded(CHUNK));
-        check.observe(new ChunkserverList(List.of(FIRST)), Set.of("10.0.0.1"), now);
-        assertThat(check.unverifiable(unrecorded)).isEqualTo(unrecorded);
-        assertThat(check.due(unrecorded, now)).isEmpty();
-        assertThat(check.verified(unrecorded, now)).isEmpty();
-
-        registered(FIRST);
-        assertThat(check.verified(unrecorded, now)).isEqualTo(unrecorded);
-    }
 }

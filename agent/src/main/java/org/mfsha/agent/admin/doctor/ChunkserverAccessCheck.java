@@ -11,7 +11,7 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 
 /**
- * Checks that this host can connect to the chunkservers, as a new leader does to verify interrupted deletions.
+ * Checks that this host can connect to the chunkservers, as a new leader does to verify interrupted commands.
  *
  * @param unreachable the addresses and ports of the connected chunkservers that did not accept a connection
  */
@@ -50,8 +50,8 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
                 : List.of(new Finding(
                         ProblemId.CHUNKSERVERS_UNREACHABLE,
                         "this host cannot connect to some chunkservers: " + String.join(", ", unreachable),
-                        "after a takeover, this host cannot ask them whether interrupted deletions of chunks have"
-                                + " finished, and has to disconnect them briefly instead",
+                        "after a takeover, this host cannot ask them about interrupted commands, so files can"
+                                + " lose chunks",
                         "allow all candidates to connect to these ports"));
     }
 }

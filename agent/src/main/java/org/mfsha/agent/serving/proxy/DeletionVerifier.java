@@ -6,14 +6,13 @@ import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
@@ -22,16 +21,14 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.recovery.Deletion;
 import org.mfsha.moosefs.recovery.DeletionCheck;
-import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.SecondRegistration;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Sends the requests of a {@link DeletionCheck} to the chunkservers, and resets their connections for a
- * {@link SecondRegistration}. {@link #run} needs a dedicated thread; the other methods may be called by any thread.
+ * Sends the requests of a {@link DeletionCheck} to the chunkservers. {@link #run} needs a dedicated thread; the other
+ * methods may be called by any thread.
  */
 final class DeletionVerifier {
     private static final Logger LOG = System.getLogger(DeletionVerifier.class.getName());
@@ -47,16 +44,12 @@ final class DeletionVerifier {
     private final VirtualIp virtualIp;
     private final DeletionRecord record;
     private final DeletionCheck check;
-    private final SecondRegistration second = new SecondRegistration(BootClock.nanos());
     private final CountDownLatch closed;
 
     /** The chunkservers that are being asked. */
     private final Set<String> busy = new HashSet<>();
 
     private final Set<String> failed = new HashSet<>();
-
-    /** Whether the latest attempt to list the connections for a second registration has failed. */
-    private boolean listingFailed;
 
     /**
      * Creates the verifier of the deletions that this leader has inherited; {@link #run} starts it.
@@ -92,20 +85,14 @@ final class DeletionVerifier {
     private void findClosedConnections() {
         long listedAt = BootClock.nanos();
         try {
-            record.connectionsListed(connections().keySet(), listedAt);
+            Set<Long> open = virtualIp.chunkserverConnections().stream()
+                    .map(TcpConnections.Connection::remote)
+                    .map(peer -> Deletion.connectionOf(peer.getAddress().getAddress(), peer.getPort()))
+                    .collect(Collectors.toSet());
+            record.connectionsListed(open, listedAt);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the connections of the chunkservers: {0}", e.getMessage());
         }
-    }
-
-    /** Lists the chunkservers' connections by their {@link Deletion#connection}. */
-    private Map<Long, TcpConnections.Connection> connections() throws IOException {
-        Map<Long, TcpConnections.Connection> connections = new HashMap<>();
-        for (TcpConnections.Connection connection : virtualIp.chunkserverConnections()) {
-            InetSocketAddress peer = connection.remote();
-            connections.put(Deletion.connectionOf(peer.getAddress().getAddress(), peer.getPort()), connection);
-        }
-        return connections;
     }
 
     private void poll() {
@@ -140,50 +127,6 @@ final class DeletionVerifier {
         });
     }
 
-    /**
-     * Makes chunkservers register again if their deletions cannot be verified otherwise. Call this as often as
-     * {@link SecondRegistration#advance} requires.
-     */
-    void repeatIfNecessary(Registration registration) {
-        List<TcpConnections.Connection> due = dueForReset(registration);
-        if (due.isEmpty() || closed.getCount() == 0) {
-            return;
-        }
-        try {
-            virtualIp.reset(due);
-            LOG.log(
-                    Level.INFO,
-                    "reset the connections of the chunkservers at {0}, so that they register again without the copies"
-                            + " that the previous master was deleting",
-                    due.stream()
-                            .map(each -> each.remote().getAddress().getHostAddress())
-                            .toList());
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not reset the connections of chunkservers: {0}", e.getMessage());
-        }
-    }
-
-    private synchronized List<TcpConnections.Connection> dueForReset(Registration registration) {
-        boolean collected = record.isCollected(BootClock.nanos());
-        List<Deletion> unverifiable = check.unverifiable(record.inherited());
-        Map<Long, TcpConnections.Connection> connections = Map.of();
-        try {
-            if (!collected || !unverifiable.isEmpty() || second.isClosing()) {
-                connections = connections();
-            }
-            listingFailed = false;
-        } catch (IOException e) {
-            LOG.log(
-                    listingFailed ? Level.DEBUG : Level.WARNING,
-                    "could not list the connections of the chunkservers: {0}",
-                    e.getMessage());
-            listingFailed = true;
-        }
-        return second.advance(registration, collected, unverifiable, connections.keySet(), BootClock.nanos()).stream()
-                .map(connections::get)
-                .toList();
-    }
-
     private void ask(Chunkserver server, Set<Long> chunks) {
         var endpoint = new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port());
         try (ChunkserverProbe probe = ChunkserverProbe.connect(endpoint)) {
@@ -215,7 +158,6 @@ final class DeletionVerifier {
     synchronized Optional<String> blockerAfterRegistration() {
         long now = BootClock.nanos();
         check.registrationFinished(now);
-        record.finished(second.verified());
         // Checked before the deletions are read, so that they include all those of the other nodes if it is true.
         boolean collected = record.isCollected(now);
         return check.blocker(collected, record.inherited(), now);
@@ -225,10 +167,6 @@ final class DeletionVerifier {
      * Returns a message for the operator if the interrupted deletions of connected chunkservers could not be verified.
      */
     synchronized Optional<String> problem() {
-        if (second.hasFailed() || listingFailed) {
-            return Optional.of("the chunkservers could not be made to register again after the takeover, so mfsmaster"
-                    + " may count copies that do not exist: restart the chunkservers one at a time");
-        }
         return check.problem(record.inherited(), BootClock.nanos());
     }
 }

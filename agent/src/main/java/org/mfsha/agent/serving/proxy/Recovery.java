@@ -265,9 +265,6 @@ public final class Recovery implements AutoCloseable {
             policy.repliesDelivered();
         }
         deletions.startServing(now);
-        if (interposer.problem().isPresent()) {
-            deletions.announceUnrecorded(now);
-        }
         var verifier = new DeletionVerifier(
                 virtualIp, deletions, new DeletionCheck(expectation.replicationTimeout(), now), closed);
         var monitor = new RegistrationMonitor(

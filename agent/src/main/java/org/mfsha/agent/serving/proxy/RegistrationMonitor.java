@@ -48,7 +48,7 @@ final class RegistrationMonitor {
     /**
      * Creates the monitor; {@link #run} starts it.
      *
-     * @param verifier can prolong the registration, and can delay replication after it
+     * @param verifier can delay replication after the registration
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
@@ -96,7 +96,6 @@ final class RegistrationMonitor {
             do {
                 if (duration.isEmpty()) {
                     sample(registration);
-                    verifier.repeatIfNecessary(registration);
                 }
                 progress = registration.progress(BootClock.nanos());
                 Optional<String> blocked =

@@ -401,19 +401,6 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public synchronized void reset(List<TcpConnections.Connection> connections) throws IOException {
-        firewall.resetOrphaned(
-                connections.stream().map(TcpConnections.Connection::remote).collect(Collectors.toSet()));
-        try {
-            firewall.apply(selection.rules());
-        } finally {
-            for (TcpConnections.Connection connection : connections) {
-                TcpConnections.reset(connection);
-            }
-        }
-    }
-
-    @Override
     public synchronized void unblockClients() throws IOException {
         if (selection.blocked()) {
             RuleSelection unblocked = selection.withBlocked(false);

@@ -175,14 +175,6 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Lists the connections to the chunkserver port at all virtual IPs, including those from this host. */
     List<TcpConnections.Connection> chunkserverConnections() throws IOException;
 
-    /**
-     * Resets connections to mfsmaster, so that both ends notice it at once although the firewall suppresses closes.
-     *
-     * @throws IOException if the firewall or the kernel's reset failed. If only one did, the connections still end
-     *     after MooseFS's timeout
-     */
-    void reset(List<TcpConnections.Connection> connections) throws IOException;
-
     /** Unblocks the clients after a switchover was cancelled or the new mfsmaster has started to listen. */
     void unblockClients() throws IOException;
 
