@@ -47,6 +47,11 @@ final class ProxyConnection implements Client.Endpoint {
     /** How long a half-closed connection is kept. Both the client and mfsmaster drop an idle connection after 10 s. */
     private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
+    /** ANTOAN_NOP, with the message ID 0. */
+    private static final Packet KEEP_ALIVE = new Packet(Packet.NOP, new byte[Integer.BYTES]);
+
+    private static final long KEEP_ALIVE_INTERVAL = Duration.ofSeconds(1).toNanos();
+
     private final ProxySockets sockets;
     private final RecoveryPolicy policy;
     private final Consumer<ProxyConnection> onOutput;
@@ -57,6 +62,7 @@ final class ProxyConnection implements Client.Endpoint {
     private final long openedAt;
     private long now;
     private long deadline;
+    private long sentToClientAt;
     private boolean masterResponded;
     private boolean handedOver;
     private boolean closed;
@@ -308,6 +314,7 @@ final class ProxyConnection implements Client.Endpoint {
 
     @Override
     public void toClient(Packet packet) {
+        sentToClientAt = now;
         queue(client, packet);
     }
 
@@ -363,6 +370,11 @@ final class ProxyConnection implements Client.Endpoint {
         public void message(Packet packet) {
             masterResponded = true;
             policy.onReply(state, packet, now);
+            // mfsmaster sends no keep-alive while it replies to the proxy's retries. The mount gets none of these
+            // replies, and would reconnect after 10 s.
+            if (isProxiedSession() && now - sentToClientAt >= KEEP_ALIVE_INTERVAL) {
+                toClient(KEEP_ALIVE);
+            }
         }
 
         @Override

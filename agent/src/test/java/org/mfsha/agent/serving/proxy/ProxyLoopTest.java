@@ -115,6 +115,28 @@ final class ProxyLoopTest implements ProxySockets {
     }
 
     @Test
+    void sendsKeepAliveToAClientWhoseRequestItKeepsRetrying() throws Exception {
+        Pair pair = session();
+        byte[] read = message(432, 13);
+        byte[] tryAgain = ByteBuffer.allocate(13)
+                .putInt(433)
+                .putInt(5)
+                .put(read, 8, 4)
+                .put((byte) 45)
+                .array();
+        var _ = inBackground(() -> {
+            while (pair.master.getInputStream().readNBytes(read.length).length > 0) {
+                pair.master.getOutputStream().write(tryAgain);
+            }
+        });
+
+        pair.client.getOutputStream().write(read);
+
+        assertThat(pair.client.getInputStream().readNBytes(12))
+                .isEqualTo(ByteBuffer.allocate(12).putInt(4, 4).array());
+    }
+
+    @Test
     void stopsReadingForAClientThatDoesNotReadAndServesTheOthers() throws Exception {
         Pair slow = session();
         Pair other = session();
