@@ -145,6 +145,9 @@ final class InvariantChecker {
                 checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
             } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
                 checkBound(subject, millis * 1_000_000, dataMillis, violations);
+            } else if (WRITING_JOBS.contains(job)
+                    && observation.faults().stream().noneMatch(OutageBounds::mayOrphanChunkLock)) {
+                checkBound(subject, millis * 1_000_000, dataMillis + OutageBounds.MISSED_WAKE_UP_MILLIS, violations);
             }
         });
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.

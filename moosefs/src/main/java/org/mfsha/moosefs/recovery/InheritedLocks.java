@@ -60,6 +60,9 @@ final class InheritedLocks {
     /** Time for a client to end its write after the last absent chunkserver has reconnected. */
     static final long RESUME_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
+    /** How long snapshots wait for the writes that take locks over. It covers the reconnection of the chunkservers. */
+    static final long SNAPSHOT_TIMEOUT = Duration.ofSeconds(15).toNanos();
+
     private enum State {
         HELD,
         /** A request that takes the lock over is in flight. */
@@ -77,6 +80,7 @@ final class InheritedLocks {
         private long writerGoneAt;
         private boolean shared;
         private boolean blocksReader;
+        private boolean blocksWriter;
         private boolean ending;
         private State state = State.HELD;
 
@@ -131,6 +135,7 @@ final class InheritedLocks {
             return lock != null;
         }
         lock.blocksReader |= request.type() != Messages.WRITE_CHUNK;
+        lock.blocksWriter |= request.type() == Messages.WRITE_CHUNK;
         return lock.possibleOwners.remove(session) || lock.state != State.RELEASED;
     }
 
@@ -195,9 +200,14 @@ final class InheritedLocks {
 
     /**
      * A snapshot must not share a chunk between the decision to take its lock over and the master's version increase.
+     * It also lets the resent writes take their locks over first. Afterwards they could not, and would wait for 81 s.
      */
-    boolean admitsSnapshot() {
-        return takeoversInFlight.isEmpty();
+    boolean admitsSnapshot(Sessions sessions, long now) {
+        boolean writesWait = now - startedAt < SNAPSHOT_TIMEOUT
+                && bySlot.values().stream()
+                        .filter(lock -> lock.state == State.HELD && canBeFenced(lock))
+                        .anyMatch(lock -> lock.blocksWriter || !sessions.haveHadTimeToReconnect(now));
+        return takeoversInFlight.isEmpty() && !writesWait;
     }
 
     /** Marks every locked chunk as possibly shared, because it is unknown which files the snapshot contains. */

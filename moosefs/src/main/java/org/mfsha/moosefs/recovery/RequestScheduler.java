@@ -182,7 +182,7 @@ final class RequestScheduler {
                         ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
             case Messages.LOOKUP -> !resent.delaysLookup(request, now);
-            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot();
+            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot(sessions, now);
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown();
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
@@ -276,8 +276,9 @@ final class RequestScheduler {
     }
 
     /**
-     * Returns whether an append stops waiting for absent mounts, because its own mount is running out of threads. If
-     * one of them returns with buffered data, that write fails instead ({@link OvertakenWrites}).
+     * Returns whether an append stops waiting for absent mounts, because their time to reconnect has passed, or because
+     * its own mount is running out of threads. If one of them returns with buffered data, that write fails instead
+     * ({@link OvertakenWrites}).
      */
     private boolean mustOvertake(Request request, long now) {
         long inode = Messages.inode(request.packet);
@@ -288,7 +289,8 @@ final class RequestScheduler {
                 && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions)
                 && inherited.openers(inode).stream()
                         .allMatch(session -> overtaken.isAbsent(session) || !sessions.isPending(session, now))
-                && request.client.delayedAppends() > MAX_WAITING_APPENDS;
+                && (request.client.delayedAppends() > MAX_WAITING_APPENDS
+                        || inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now)));
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */

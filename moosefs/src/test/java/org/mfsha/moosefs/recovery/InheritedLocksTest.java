@@ -166,7 +166,8 @@ final class InheritedLocksTest {
 
     @ParameterizedTest
     @ValueSource(ints = {468, 438})
-    void forwardsSnapshotImmediatelyAndNoLongerFencesTheOwner(int snapshot) {
+    void forwardsSnapshotIfNoWriteWaitsAndNoLongerFencesTheOwner(int snapshot) {
+        scenario.advance(3_000);
         second.assertForwarded(other(snapshot, 1));
         second.assertDelivered(status(snapshot, 1, 0));
         second.assertDelayed(write(1, FILE));
@@ -181,6 +182,7 @@ final class InheritedLocksTest {
 
     @Test
     void forwardsOwnersContinuedWriteEvenAfterSnapshot() {
+        scenario.advance(3_000);
         second.assertForwarded(other(468, 1));
 
         first.assertForwarded(write(1, FILE, CONTINUEOP));
@@ -231,6 +233,7 @@ final class InheritedLocksTest {
     @Test
     void repeatsAReadThroughASnapshotAndDeliversOnlyTheFirstReply() {
         int substitute = Integer.MIN_VALUE;
+        scenario.advance(3_000);
         second.assertForwarded(other(468, 2));
         second.clientSends(read(1, FILE + 1));
         second.assertMasterReceived(read(substitute, FILE + 1));
@@ -301,5 +304,30 @@ final class InheritedLocksTest {
                 .putLong(100)
                 .array();
         late.assertMasterReceived(new Packet(END, withoutIndex));
+    }
+
+    @Test
+    void snapshotWaitsUntilARefusedWriteHasTakenItsLockOver() {
+        scenario.advance(3_000);
+        first.clientSends(write(1, FILE));
+        first.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        first.masterSends(status(Messages.WRITE_CHUNK, 1, 45)); // EAGAIN, because the chunk is not registered yet
+
+        second.assertDelayed(other(468, 1));
+        scenario.advance(200);
+        first.assertMasterReceived(write(1, FILE, CONTINUEOP));
+        first.masterSends(chunkLocationReply(Messages.WRITE_CHUNK, 1, CHUNK, 2));
+        scenario.advance(0);
+
+        second.assertMasterReceived(other(468, 1));
+    }
+
+    @Test
+    void snapshotWaitsForResentWritesOnlyUntilTheMountsHaveHadTimeToReconnect() {
+        second.assertDelayed(other(468, 1));
+
+        scenario.advance(3_000);
+
+        second.assertMasterReceived(other(468, 1));
     }
 }

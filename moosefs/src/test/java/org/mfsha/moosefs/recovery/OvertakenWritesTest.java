@@ -68,18 +68,22 @@ final class OvertakenWritesTest {
         overtakeFirstFile();
 
         appender.assertForwarded(reserve(FIRST, FIRST));
-        scenario.advance(70_000);
+        scenario.advance(11_000);
         appender.assertMasterReceived();
         assertThat(scenario.policy.appendRisks(scenario.now).inodes()).containsExactly((long) FIRST);
     }
 
     @Test
-    void keepsWaitingWhileTheMountHasThreadsLeft() {
-        append(FILES - 1);
-
-        scenario.advance(70_000);
-
+    void admitsTheOtherAppendsWhenTheAbsentMountHasTimedOutAndFailsItsOlderWrites() {
+        append(1);
+        scenario.advance(14_990);
         appender.assertMasterReceived();
+
+        scenario.advance(10);
+
+        appender.assertMasterReceived(reserve(FIRST, FIRST));
+        assertThat(scenario.policy.appendRisks(scenario.now).inodes()).containsExactly((long) FIRST);
+        assertFails(scenario.reconnect(1), writeEnd(1, FIRST, FIRST));
     }
 
     @Test
