@@ -41,12 +41,12 @@ record ChunkserverDisk(Installation installation, int number, Path directory) {
     private static final int MAX_RECORD_BYTES = 23;
 
     /** Returns the disk of a chunkserver host. */
-    static ChunkserverDisk of(LabSpec spec, Host host) {
+    static ChunkserverDisk of(LabSpec spec, Host host) throws IOException {
         int number = spec.hosts().stream()
-                .filter(other -> other.kind() == HostKind.CHUNKSERVER)
+                .filter(other -> other.kind() == spec.kindWithChunks())
                 .toList()
                 .indexOf(host);
-        return new ChunkserverDisk(spec.installation(), number, host.var("hdd"));
+        return new ChunkserverDisk(spec.installation(), number, new ChunkserverInstance(host, 1).disk());
     }
 
     /** Creates the subdirectories and the chunks of the sample files on an empty disk. */

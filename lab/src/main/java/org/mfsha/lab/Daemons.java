@@ -39,7 +39,7 @@ final class Daemons {
     void prepare(Host host) throws IOException, InterruptedException {
         new Power(spec).boot(host);
         if (spec.files() > 0
-                && host.kind() == HostKind.CHUNKSERVER
+                && host.kind() == spec.kindWithChunks()
                 && host.processes(new ProcessSelector.Named("mfschunkserver")).isEmpty()) {
             ChunkserverDisk.of(spec, host).writeIndex(host.moosefs().version().major());
         }

@@ -76,17 +76,25 @@ final class HostFiles {
         for (Host host : spec.hosts()) {
             if (host.kind() == HostKind.CANDIDATE) {
                 if (!spec.installation().replicates()) {
-                    // A single value applies to all classes in every version (chunks.c, chunk_parse_rep_list).
+                    // A single value applies to all classes in every version (chunks.c, chunk_parse_rep_list). The
+                    // fifth class of MooseFS 4 has the copies for which a write waits, as it does after a host loss.
+                    String limits = spec.kindWithChunks() == HostKind.CANDIDATE ? "0,0,0,0,4" : "0";
                     Files.writeString(
-                            host.etc("mfsmaster.cfg"), "CHUNKS_WRITE_REP_LIMIT = 0\n", StandardOpenOption.APPEND);
+                            host.etc("mfsmaster.cfg"),
+                            "CHUNKS_WRITE_REP_LIMIT = " + limits + "\n",
+                            StandardOpenOption.APPEND);
                 }
                 chown(host.var("mfs"));
             } else if (host.kind() == HostKind.CHUNKSERVER) {
-                Files.writeString(host.etc("mfschunkserver.cfg"), "HDD_TEST_SPEED = 0\n", StandardOpenOption.APPEND);
-                ChunkserverDisk.of(spec, host).writeSamples();
+                writeSamples(host);
                 chown(host.var("hdd"));
             }
         }
+    }
+
+    private void writeSamples(Host host) throws IOException {
+        Files.writeString(host.etc("mfschunkserver.cfg"), "HDD_TEST_SPEED = 0\n", StandardOpenOption.APPEND);
+        ChunkserverDisk.of(spec, host).writeSamples();
     }
 
     /**
@@ -208,6 +216,9 @@ final class HostFiles {
                 new ChunkserverInstance(host, ChunkserverInstance.on(host).size() + 1);
         Path data = host.directory().resolve(instance.name(INSTALLED_CHUNKSERVER));
         writeChunkserverFiles(instance, data, data.resolve("hdd"), 1);
+        if (spec.files() > 0 && host.kind() == spec.kindWithChunks() && instance.number() == 1) {
+            writeSamples(host);
+        }
         chown(data);
     }
 

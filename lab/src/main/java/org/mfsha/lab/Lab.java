@@ -246,6 +246,19 @@ public final class Lab implements AutoCloseable {
                 .toList();
     }
 
+    /** Stops the mfsmaster of a lab without agents cleanly, and starts it again. The timeout applies to its exit. */
+    public void restartPlainMaster(Duration timeout) throws IOException, InterruptedException, TimeoutException {
+        Host host = hosts().getFirst();
+        String program = host.moosefs().program("mfsmaster").toString();
+        Commands.run(host.namespace()
+                .inside(List.of(program, "-c", host.etc("mfsmaster.cfg").toString(), "stop")));
+        Await.until(
+                "the exit of mfsmaster",
+                timeout,
+                () -> host.processes(ProcessSelector.MFSMASTER).isEmpty());
+        start(host.name());
+    }
+
     /** Restores the link of a host and starts its daemons. */
     public void powerOn(String host) throws IOException, InterruptedException {
         heal(host);

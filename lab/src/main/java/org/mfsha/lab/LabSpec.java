@@ -107,7 +107,12 @@ public record LabSpec(
 
     /** Returns the generated contents of the file system. */
     public Installation installation() {
-        return new Installation(files, counts.getOrDefault(HostKind.CHUNKSERVER, 0));
+        return new Installation(files, counts.getOrDefault(kindWithChunks(), 0));
+    }
+
+    /** Without dedicated chunkservers, the first installed chunkserver of each candidate has the generated chunks. */
+    HostKind kindWithChunks() {
+        return counts.getOrDefault(HostKind.CHUNKSERVER, 0) > 0 ? HostKind.CHUNKSERVER : HostKind.CANDIDATE;
     }
 
     /** Extends a timeout by a generous allowance for loading the generated files or registering their chunks. */

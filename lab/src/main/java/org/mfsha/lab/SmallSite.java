@@ -48,20 +48,25 @@ public record SmallSite(
                 "1 to " + MAX_CHUNKSERVERS_PER_HOST + " chunkservers per host");
         require(delayMillis >= 0, "a delay of 0 or more");
         require(!lab.hosts(HostKind.CLIENT).isEmpty(), "a client");
-        for (Host host : candidates) {
-            for (int i = 0; i < chunkserversPerHost; i++) {
-                lab.installChunkserver(host.name());
-            }
-            if (chunkserversPerHost > 1) { // Otherwise one host could have all copies of a chunk (mfsmaster.cfg(5)).
-                Files.writeString(host.etc("mfsmaster.cfg"), "CHUNKS_UNIQUE_MODE = 1\n", StandardOpenOption.APPEND);
-            }
-        }
+        installChunkservers(lab, chunkserversPerHost);
         if (privateNetwork && !lab.spec().bare()) {
             PrivateNodeNetwork.add(lab, host -> PrivateNodeNetwork.ipv4(host) + "+" + host.address());
         }
         if (delayMillis > 0) {
             for (Link link : lab.host("m2").links()) {
                 link.delay(delayMillis, 0);
+            }
+        }
+    }
+
+    /** Installs only the chunkservers. Call this before anything runs. */
+    public static void installChunkservers(Lab lab, int chunkserversPerHost) throws IOException, InterruptedException {
+        for (Host host : lab.hosts(HostKind.CANDIDATE)) {
+            for (int i = 0; i < chunkserversPerHost; i++) {
+                lab.installChunkserver(host.name());
+            }
+            if (chunkserversPerHost > 1) { // Otherwise one host could have all copies of a chunk (mfsmaster.cfg(5)).
+                Files.writeString(host.etc("mfsmaster.cfg"), "CHUNKS_UNIQUE_MODE = 1\n", StandardOpenOption.APPEND);
             }
         }
     }

@@ -75,7 +75,12 @@ final class Cells {
             converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1), ""),
             converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1), ""),
             converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 5), "-default-delay"),
-            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"));
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 3, 0, false), "-3-chunkservers"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 5_000_000, false), "-5m"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 0, true), "-plain"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 1, 0, true), "-plain"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1, 1, 0, true), "-plain"));
 
     /**
      * Rounds take longer on plain MooseFS, where appends wait for 30 s. A service that has moved waits for up to two
@@ -180,11 +185,12 @@ final class Cells {
 
     private static Cell converged(ConvergedTrial trial, String suffix) {
         String name = "converged-" + Trial.id(trial.event()) + suffix;
+        boolean slow = trial.plain() || trial.files() > 0;
         return new Cell(
                 name,
                 "converged",
-                TRIALS,
-                60,
+                slow ? 3 : TRIALS,
+                slow ? 180 : 60,
                 Map.of(
                         "fault",
                         Trial.id(trial.event()),

@@ -19,8 +19,9 @@ import java.util.stream.IntStream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Installation;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.RecoveryWait;
-import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.load.ColdOperation;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -31,9 +32,12 @@ import org.mfsha.lab.system.Commands;
  *
  * @param copies the number of copies of each chunk
  * @param reconnectionDelay the chunkservers' {@code MASTER_RECONNECTION_DELAY} in seconds
+ * @param files the number of generated files
+ * @param plain whether this is the control: plain MooseFS on m1, whose master or host is started again at once
  */
-record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
-    static final int HOSTS = 3;
+record ConvergedTrial(
+        Event event, int copies, int reconnectionDelay, int chunkserversPerHost, long files, boolean plain) {
+    private static final int HOSTS = 3;
 
     private static final int CHUNKS = 4;
     private static final long CHUNK_BYTES = 64 << 20;
@@ -52,20 +56,37 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
         STANDBY_LOSS
     }
 
-    /** Runs the trial in a new lab of {@link #HOSTS} candidates, and verifies the images through a new mount. */
+    /** Creates a trial of mfsha with one chunkserver per host, in an empty file system. */
+    ConvergedTrial(Event event, int copies, int reconnectionDelay) {
+        this(event, copies, reconnectionDelay, 1, 0, false);
+    }
+
+    /** Starts the lab for this trial. */
+    Lab start(LabSpec named) throws IOException, InterruptedException {
+        LabSpec spec = named.withHosts(HOSTS, 0, 0, 0).withFiles(files);
+        return Lab.up(plain ? spec.asBare() : spec, lab -> {
+            SmallSite.installChunkservers(lab, chunkserversPerHost);
+            for (Host host : lab.hosts()) {
+                Path cfg = host.etc("mfschunkserver.cfg");
+                Files.writeString(cfg, Files.readString(cfg).replace("_DELAY = 1", "_DELAY = " + reconnectionDelay));
+            }
+        });
+    }
+
+    /** Runs the trial in the lab from {@link #start}, and verifies the images through a new mount. */
     Result run(Lab lab, int run) throws IOException, InterruptedException, TimeoutException {
-        AgentStatus leader = lab.awaitLeader(0, TIMEOUT);
+        String leader = plain ? "m1" : lab.awaitLeader(0, TIMEOUT).node();
         List<String> survivors = new ArrayList<>();
         for (Host host : lab.hosts()) {
-            lab.addChunkserver(host.name(), reconnectionDelay);
             survivors.add(host.name());
-            if (!host.name().equals(leader.node())) {
+            if (!plain && !host.name().equals(leader)) {
                 lab.awaitHot(host.name(), TIMEOUT);
             }
         }
+        lab.awaitChunkserverDisks(TIMEOUT);
         RecoveryWait.awaitSteadyState(lab, TIMEOUT);
         RecoveryWait.awaitAgent(lab, TIMEOUT);
-        String victim = event == Event.HOST_LOSS ? leader.node() : lab.otherCandidate(leader.node());
+        String victim = event == Event.HOST_LOSS ? leader : lab.otherCandidate(leader);
         if (event != Event.SWITCHOVER) {
             survivors.remove(victim);
         }
@@ -79,11 +100,7 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
             awaitProgress(images);
             RecoveryTrial.awaitPhase(run);
             long fault = System.nanoTime();
-            if (event == Event.SWITCHOVER) {
-                lab.switchover(Optional.empty());
-            } else {
-                lab.powerOff(victim);
-            }
+            inject(lab, victim);
             awaitProgress(images);
             RecoveryWait.awaitAgent(lab, TIMEOUT);
             awaitProgress(images);
@@ -101,6 +118,19 @@ record ConvergedTrial(Event event, int copies, int reconnectionDelay) {
                 wrong == 0 ? Map.of() : Map.of(ColdOperation.WRONG_CONTENT, wrong),
                 "unfinished",
                 0));
+    }
+
+    private void inject(Lab lab, String victim) throws IOException, InterruptedException, TimeoutException {
+        if (event != Event.SWITCHOVER) {
+            lab.powerOff(victim);
+            if (plain && event == Event.HOST_LOSS) {
+                lab.powerOn(victim);
+            }
+        } else if (plain) {
+            lab.restartPlainMaster(TIMEOUT);
+        } else {
+            lab.switchover(Optional.empty());
+        }
     }
 
     private static void awaitProgress(List<Image> images) throws IOException, InterruptedException, TimeoutException {

@@ -90,8 +90,7 @@ public final class TrialRunner extends Experiment {
 
     Result converged(ConvergedTrial trial, String cell, int run)
             throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster =
-                guard(Lab.up(nextCluster().withHosts(ConvergedTrial.HOSTS, 0, 0, 0)), cell + "-" + run)) {
+        try (LabCleanup cluster = guard(trial.start(nextCluster()), cell + "-" + run)) {
             return trial.run(cluster.lab(), run);
         }
     }

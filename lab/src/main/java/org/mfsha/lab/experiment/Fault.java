@@ -14,7 +14,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
@@ -150,17 +149,7 @@ record Fault(String description, FaultAction inject, FaultAction revert) {
     static Fault switchover() {
         return step(SWITCHOVER, topology -> {
             if (topology.lab().spec().bare()) {
-                Host host = topology.host(Role.LEADER);
-                String program = host.moosefs().program("mfsmaster").toString();
-                topology.run(
-                        Role.LEADER, program, "-c", host.etc("mfsmaster.cfg").toString(), "stop");
-                Await.until(
-                        "the exit of mfsmaster",
-                        STOP_TIMEOUT,
-                        () -> topology.lab()
-                                .processes(host.name(), ProcessSelector.MFSMASTER)
-                                .isEmpty());
-                topology.lab().start(host.name());
+                topology.lab().restartPlainMaster(STOP_TIMEOUT);
             } else {
                 topology.lab().switchover(Optional.of(topology.standby()));
             }
