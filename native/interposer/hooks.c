@@ -6,6 +6,7 @@
 #undef _FORTIFY_SOURCE /* With this macro, the headers would define some of these functions. */
 #include "interposer.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -31,6 +32,30 @@ __attribute__((constructor)) static void activate(void) {
 
 static struct connection *connection_of(int fd) {
     return active ? connection_find(fd) : NULL;
+}
+
+/* mfsmaster listens for metaloggers, chunkservers and clients. */
+static int missing_listeners = 3;
+
+EXPORTED int listen(int fd, int backlog) {
+    if (active && missing_listeners > 0) {
+        missing_listeners--;
+    }
+    return (int) syscall(SYS_listen, (long) fd, (long) backlog);
+}
+
+/* The first call after the last listen determines mfsmaster's start time (main.c, initialize_late; 4.59.2). */
+EXPORTED time_t time(time_t *result) {
+    time_t seconds = clock_nanos(CLOCK_REALTIME) / (1000 * MILLISECOND);
+    if (active && missing_listeners == 0) {
+        missing_listeners--;
+        main_loop_catch_up(); /* Receives the agent's pages, because the main loop has not run yet. */
+        seconds -= LOAD(control->backdated_seconds);
+    }
+    if (result != NULL) {
+        *result = seconds;
+    }
+    return seconds;
 }
 
 EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {
@@ -84,11 +109,15 @@ EXPORTED int __poll_chk(struct pollfd *set, nfds_t count, int timeout_millis, si
     return poll(set, count, timeout_millis);
 }
 
+/* While the chunk jobs are paused, mfsmaster reads the variant of its configuration that RunFiles.java names. */
 EXPORTED FILE *fopen(const char *name, const char *mode) {
     if (active && mode[0] == 'a' && strcmp(name, "changelog.0.mfs") == 0) {
         return changelog_open(name);
     }
-    return _IO_fopen(name, mode);
+    char variant[PATH_MAX];
+    bool has_variant = active && mode[0] == 'r' && are_chunk_jobs_paused()
+        && snprintf(variant, sizeof variant, "%s.paused", name) < PATH_MAX && access(variant, F_OK) == 0;
+    return _IO_fopen(has_variant ? variant : name, mode);
 }
 
 EXPORTED FILE *fopen64(const char *name, const char *mode) {

@@ -150,7 +150,12 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
 /* main_loop.c */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);
 void main_loop_catch_up(void);
+void main_loop_reload(void);
 void main_loop_unpark(struct connection *connection);
+
+static inline bool are_chunk_jobs_paused(void) {
+    return status->disconnections != LOAD(control->reviewed_disconnections);
+}
 
 static inline int system_close(int fd) {
     return (int) syscall(SYS_close, (long) fd);

@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_1"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_2"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -43,6 +43,9 @@ struct control {
      */
     int64_t turn_end;
 
+    int64_t reviewed_disconnections; /* the chunk jobs are paused while this differs from status->disconnections */
+    int64_t backdated_seconds;       /* mfsmaster's start time is set back by this much */
+
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
     int64_t chunkserver_port; /* connections to any port but these two are those of clients */
@@ -58,6 +61,7 @@ struct status {
     int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
+    int64_t disconnections;            /* how often a registered chunkserver has disconnected */
 };
 
 /*

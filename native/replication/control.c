@@ -185,6 +185,23 @@ int control_release_deletions(struct link *link, int64_t serial) {
     return 0;
 }
 
+/* Returns how often a registered chunkserver has disconnected. */
+int64_t control_disconnections(const struct link *link) {
+    return LOAD(link->status->disconnections);
+}
+
+/* Ends the pause of the chunk jobs at mfsmaster's next reload, unless there have been further disconnections. */
+int control_resume_chunk_jobs(struct link *link, int64_t disconnections) {
+    STORE(link->control->reviewed_disconnections, disconnections);
+    return 0;
+}
+
+/* Sets mfsmaster's start time back. Has no effect once mfsmaster listens. */
+int control_backdate_start(struct link *link, int64_t seconds) {
+    STORE(link->control->backdated_seconds, seconds);
+    return 0;
+}
+
 int control_start_turn(struct link *link, int64_t end) {
     STORE(link->control->turn_end, end);
     /* If this fails, mfsmaster has been woken already, or notices the change within 10 ms. */

@@ -410,6 +410,63 @@ static void signal_waits_for_at_most_a_second(void) {
     CHECK(turn() == 2 && got(client, ""));
 }
 
+/* Chunk jobs and the start time */
+
+/* Returns whether a reload would read the paused variant of the configuration. */
+static bool reads_paused_variant(void) {
+    char name[] = "/tmp/mfsha-configuration-XXXXXX", variant[64];
+    CHECK(close(mkstemp(name)) == 0);
+    snprintf(variant, sizeof variant, "%s.paused", name);
+    CHECK(symlink("/dev/zero", variant) == 0);
+    FILE *file = fopen(name, "r");
+    bool paused = fgetc(file) != EOF;
+    CHECK(fclose(file) == 0 && unlink(name) == 0 && unlink(variant) == 0);
+    return paused;
+}
+
+static void lose_chunkserver(bool registered) {
+    struct peer *peer = accept_peer(CHUNKSERVER);
+    if (registered) {
+        offer(peer, "master_ack");
+        CHECK(got(peer, "master_ack"));
+    }
+    CHECK(close(peer->fd) == 0);
+    peer_count--;
+}
+
+static void chunk_jobs_are_paused_until_the_agent_has_reviewed_the_last_disconnection(void) {
+    lose_chunkserver(false);
+    CHECK(reloads == 0 && !reads_paused_variant());
+    lose_chunkserver(true);
+    CHECK(reloads == 1 && reads_paused_variant());
+    const int64_t reviewed = control_disconnections(&agent);
+    lose_chunkserver(true);
+    control_resume_chunk_jobs(&agent, reviewed);
+    CHECK(reloads == 1 && reads_paused_variant());
+    control_resume_chunk_jobs(&agent, control_disconnections(&agent));
+    CHECK(!reads_paused_variant());
+}
+
+static void pause_of_the_chunk_jobs_does_not_wait_for_held_replies(void) {
+    test_time += SECOND;
+    lose_chunkserver(true);
+    log_entry();
+    offer(client, "reply:1");
+    raise_signal();
+    CHECK(turn() == 2 && got(client, ""));
+}
+
+static void only_the_first_time_after_the_third_listen_is_backdated(void) {
+    test_time = 100 * SECOND;
+    CHECK(control_attach(&agent, getpid()) == 1);
+    control_backdate_start(&agent, 6);
+    for (int count = 1; count <= 4; count++) {
+        CHECK(listen(bound_socket(SOCK_STREAM), 1) == 0);
+        CHECK(time(NULL) == (count == 3 ? 94 : 100));
+        CHECK(time(NULL) == 100);
+    }
+}
+
 /* Short writes */
 
 static void own_messages_never_split_a_message_and_are_never_split(void) {
@@ -748,6 +805,9 @@ int main(void) {
     RUN(signal_and_new_requests_wait_until_the_held_replies_are_sent);
     RUN(signal_does_not_wait_for_a_steady_stream_of_later_commands);
     RUN(signal_waits_for_at_most_a_second);
+    RUN(chunk_jobs_are_paused_until_the_agent_has_reviewed_the_last_disconnection);
+    RUN(pause_of_the_chunk_jobs_does_not_wait_for_held_replies);
+    RUN_UNATTACHED(only_the_first_time_after_the_third_listen_is_backdated);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
     RUN(tiny_socket_buffer_does_not_corrupt_the_stream);

@@ -60,6 +60,9 @@ public final class StatusText {
             lines.add(status.synchronous()
                     .map(this::synchronousLine)
                     .orElse("In sync:    none; replication is asynchronous"));
+            status.redundancy()
+                    .ifPresent(found -> lines.add("Redundant:  "
+                            + (found.canLoseHost() ? style.ok("yes") : style.error("NO")) + "; " + found.reason()));
         }
         status.pause().ifPresent(pause -> lines.add("Paused:     " + style.warning(pause.format())));
         status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
@@ -238,7 +241,8 @@ public final class StatusText {
             return "all changes after the restored version were UNDONE";
         }
         long count = takeover.lostCount();
-        if (takeover.hasAllAcked() && takeover.warning().isPresent()) {
+        if (takeover.hasAllAcked()
+                && (takeover.warning().isPresent() || takeover.reverted().isPresent())) {
             return "data may be at RISK";
         }
         if (takeover.hasAllAcked()) {
@@ -290,6 +294,7 @@ public final class StatusText {
             recovery.resends().ifPresent(resends -> resends.warnings().forEach(line -> lines.add("  " + line)));
         });
         takeover.warning().ifPresent(line -> lines.add("  " + line));
+        takeover.reverted().ifPresent(chunks -> lines.add("  " + chunks.warning(takeover.leader())));
         lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {

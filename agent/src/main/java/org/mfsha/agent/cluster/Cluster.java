@@ -16,6 +16,7 @@ import org.mfsha.agent.config.Key;
  * @param events the input queue of this node's core
  * @param view the core's current view
  * @param history all known takeovers
+ * @param chunkservers the chunkservers of the leader's mfsmaster
  * @param deletions the deletions that may be running on chunkservers
  * @param stepDown decides whether this node gives up the leadership
  * @param failed counted down after a fatal error; the process then exits
@@ -28,6 +29,7 @@ public record Cluster(
         EventQueue events,
         CurrentView view,
         TakeoverHistory history,
+        KnownChunkservers chunkservers,
         DeletionRecord deletions,
         StepDown stepDown,
         CountDownLatch failed) {

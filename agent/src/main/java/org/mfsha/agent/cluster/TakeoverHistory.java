@@ -7,13 +7,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordFile;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
+import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.LostChange;
@@ -79,8 +84,11 @@ public final class TakeoverHistory {
                 .filter(RecoveryRecord::completed)
                 .or(update::recovery)
                 .or(known::recovery);
+        Optional<RevertedChunks> reverted = Stream.concat(known.reverted().stream(), update.reverted().stream())
+                .max(Comparator.comparingLong(RevertedChunks::count)
+                        .thenComparingInt(chunks -> chunks.inodes().size()));
         return base.withLost(lost, Math.max(known.lostCount(), update.lostCount()))
-                .withRecovery(recovery);
+                .withOutcome(recovery, reverted);
     }
 
     /**
@@ -198,6 +206,7 @@ public final class TakeoverHistory {
                 0,
                 false,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -212,6 +221,18 @@ public final class TakeoverHistory {
         return byEpoch.values().stream()
                 .filter(takeover -> takeover.startedAt().isAfter(since))
                 .anyMatch(takeover -> takeover.warning().orElse("").contains(TakeoverRecord.UNVERIFIED_CHUNKS));
+    }
+
+    /** Returns a problem for each leader whose mfsmaster has accepted outdated copies in the last seven days. */
+    public synchronized List<Problem> recentlyReverted() {
+        Instant since = Instant.now().minus(Duration.ofDays(7));
+        return byEpoch.values().stream()
+                .flatMap(takeover -> takeover
+                        .reverted()
+                        .filter(chunks -> chunks.lastAt().isAfter(since))
+                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(chunks.warning(takeover.leader())))
+                        .stream())
+                .toList();
     }
 
     /** Returns the latest takeover. */

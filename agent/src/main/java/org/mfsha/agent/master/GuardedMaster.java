@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -476,6 +477,11 @@ public final class GuardedMaster implements AutoCloseable {
         pid.completeExceptionally(exitException);
         virtualIpAdded.completeExceptionally(exitException);
         initialized.completeExceptionally(exitException);
+    }
+
+    /** Returns the IDs of the chunks whose outdated copies mfsmaster has declared current since the last call. */
+    public Set<Long> takeRevertedChunks() {
+        return output.takeRevertedChunks();
     }
 
     private void readLog(MasterLog log) {

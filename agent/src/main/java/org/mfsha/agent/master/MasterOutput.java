@@ -5,8 +5,10 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.moosefs.files.Printable;
@@ -69,6 +71,12 @@ final class MasterOutput {
      */
     static final int MAX_LINE_BYTES = MAX_FILE_BYTES / 2;
 
+    /** chunks.c, chunk_do_jobs. The changelog does not show this: its SETVERSION has other causes too. */
+    private static final Pattern REVERTED = Pattern.compile("chunk ([0-9A-F]{16}) has only .{1,60} - fixing it");
+
+    private static final int MAX_REVERTED = 100_000;
+
+    private final Set<Long> reverted = new HashSet<>();
     private boolean initialized;
     private boolean terminating;
     private boolean failed;
@@ -112,7 +120,10 @@ final class MasterOutput {
             return;
         }
         lastLine = message;
-        if (!initialized && message.endsWith("daemon initialized properly")) {
+        Matcher chunk = REVERTED.matcher(message);
+        if (chunk.matches() && reverted.size() < MAX_REVERTED) {
+            reverted.add(Long.parseUnsignedLong(chunk.group(1), 16));
+        } else if (!initialized && message.endsWith("daemon initialized properly")) {
             initialized = true;
             error = Optional.empty();
         } else if (message.equals(FAILED) || message.equals(SIGNALLED)) {
@@ -155,6 +166,13 @@ final class MasterOutput {
      */
     synchronized boolean isInitialized() {
         return initialized;
+    }
+
+    /** See {@link GuardedMaster#takeRevertedChunks}. */
+    synchronized Set<Long> takeRevertedChunks() {
+        Set<Long> taken = Set.copyOf(reverted);
+        reverted.clear();
+        return taken;
     }
 
     /** Returns whether the process has stopped serving and is saving its metadata. */

@@ -19,6 +19,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.MessageDispatcher;
@@ -136,6 +137,7 @@ public final class Agent implements AutoCloseable {
                 events,
                 view,
                 TakeoverHistory.open(dataPath),
+                new KnownChunkservers(),
                 deletions,
                 new StepDown(members, network, peers, events, view),
                 failed);

@@ -71,6 +71,7 @@ final class JitWarmup {
                 0,
                 false,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         TakeoverHistory.serialize(record);
     }

@@ -24,8 +24,8 @@ import org.mfsha.moosefs.wire.ChunkserverList;
  * <p>A chunkserver that stops too soon after a takeover does harm in two ways (4.59.2):
  *
  * <ul>
- *   <li>mfsmaster refuses writes to chunks that lack a copy. It does so in its first 5 to 6 s, and until all
- *       chunkservers have registered (chunks.c).
+ *   <li>mfsmaster refuses writes to chunks that lack a copy. It does so until all chunkservers have registered
+ *       (chunks.c).
  *   <li>Only a connected chunkserver can request the temporary maintenance mode when it stops. Without that mode,
  *       mfsmaster replicates all its chunks (csdb.c, csdb_temporary_maintenance_mode).
  * </ul>
@@ -33,10 +33,7 @@ import org.mfsha.moosefs.wire.ChunkserverList;
 final class LocalChunkserver {
     private static final Logger LOG = System.getLogger(LocalChunkserver.class.getName());
 
-    /**
-     * How long a new mfsmaster refuses writes to chunks that lack a copy. This time also lets the chunkserver
-     * reconnect, with the default MASTER_RECONNECTION_DELAY of 5 s.
-     */
+    /** The time in which the chunkserver reconnects to a new mfsmaster, with the default MASTER_RECONNECTION_DELAY. */
     private static final Duration MASTER_STARTUP = Duration.ofSeconds(6);
 
     /**

@@ -52,6 +52,7 @@ final class LostHostReset {
 
     private final int masterPort;
     private final Map<InetAddress, Long> answeredAt = new HashMap<>();
+    private final Set<Integer> dataPorts = new HashSet<>(Set.of(ChunkserverList.DEFAULT_PORT));
     private Set<TcpConnections.Entry> previous = Set.of();
 
     /** @param masterPort the port at which mfsmaster accepts chunkservers */
@@ -70,10 +71,12 @@ final class LostHostReset {
                         .map(connection -> connection.client().getAddress())
                         .filter(cluster.members().cluster()::hasNodeAt)
                         .forEach(chunkservers::add);
+                cluster.chunkservers().all().forEach(server -> dataPorts.add(server.port()));
                 lost = lostAddresses(cluster).stream()
                         .filter(chunkservers::contains)
                         .filter(host -> isSilent(new InetSocketAddress(
                                 host, cluster.members().cluster().agentPort())))
+                        .flatMap(cluster.chunkservers()::addressesOf)
                         .collect(Collectors.toSet());
                 try {
                     resetConnections(lost);
@@ -162,7 +165,7 @@ final class LostHostReset {
 
     private boolean isAffected(TcpConnections.Connection connection, Set<InetAddress> lost) {
         return lost.contains(connection.remote().getAddress())
-                && (connection.remote().getPort() == ChunkserverList.DEFAULT_PORT
+                && (dataPorts.contains(connection.remote().getPort())
                         || connection.local().getPort() == masterPort);
     }
 }

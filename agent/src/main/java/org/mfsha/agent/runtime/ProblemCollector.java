@@ -122,12 +122,6 @@ final class ProblemCollector {
                 .nextStep()
                 .map(Finding::toProblem)
                 .ifPresent(problems::add);
-        if (nodes.stream().noneMatch(NodeStatus::hot) && nodes.stream().anyMatch(node -> node.role() == Role.LEADER)) {
-            problems.add(new Problem(
-                    ProblemId.NO_HOT_STANDBY,
-                    "there is no hot standby: if the leader fails now, no "
-                            + "node can take over until a standby is ready"));
-        }
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
                 .filter(takeover ->

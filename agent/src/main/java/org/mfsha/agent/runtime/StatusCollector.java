@@ -113,7 +113,7 @@ final class StatusCollector {
                     node -> node.role() == Role.LEADER ? node.without(ProblemId.VIRTUAL_IP_UNREACHABLE) : node);
             found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
         }
-        return new Status(
+        var status = new Status(
                 members.cluster().self().name(),
                 leader,
                 noLeader.map(NoLeader::reason),
@@ -129,7 +129,9 @@ final class StatusCollector {
                 found,
                 pause,
                 synchronous,
-                leader.flatMap(this::recovery));
+                leader.flatMap(this::recovery),
+                Optional.empty());
+        return ruleFor(status).withRedundancy();
     }
 
     /**
@@ -137,7 +139,10 @@ final class StatusCollector {
      * planned change, such as the restart of a node.
      */
     RiskRule risks() {
-        Status status = collect();
+        return ruleFor(collect());
+    }
+
+    private RiskRule ruleFor(Status status) {
         return new RiskRule(
                 status, members.cluster().isExternal(), mode(status.leader()) == SynchronousStandbys.Mode.STRICT);
     }
@@ -234,6 +239,7 @@ final class StatusCollector {
                     .forEach(found -> all.add(found.cause().problem(found.message())));
         });
         all.addAll(localProblems.get());
+        all.addAll(history.recentlyReverted());
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
@@ -242,7 +248,6 @@ final class StatusCollector {
         if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
             pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));
         }
-        all.sort(Comparator.comparing(problem -> problem.id().impact()));
         return all;
     }
 

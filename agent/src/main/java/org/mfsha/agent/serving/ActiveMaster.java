@@ -84,6 +84,9 @@ public final class ActiveMaster implements AutoCloseable {
     private final Recovery recovery;
     private final SyncReplication sync;
     private final ConnectionMonitor connections;
+    private final RevertedChunkReporter reverted;
+    private final LostReplies lostReplies = new LostReplies();
+    private volatile Optional<String> lostRepliesProblem = Optional.empty();
     private volatile Lineage lineage;
     private volatile Optional<Position> drainedAt = Optional.empty();
 
@@ -141,18 +144,32 @@ public final class ActiveMaster implements AutoCloseable {
                 tailer::recordMasterVersion);
         this.connections =
                 new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
+        this.reverted = new RevertedChunkReporter(this, virtualIp, cluster.history());
     }
 
     /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */
     void start() {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
-        var wakeup = new ChunkserverWakeup(connections::listChunkservers);
+        var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
         Workers.startOptional("wake-chunkservers", Workers.Priority.INHERITED, () -> wakeup.runUntil(closed));
         if (master().interposer().problem().isEmpty()) {
             Workers.start("sync-replication", new StandbyWatch(sync, cluster, this::epoch, closed)::run);
         }
         recovery.watchHeldReplies(sync::heldSinceNanos);
+        Workers.startPeriodic("lost-replies", LostReplies.INTERVAL, closed, this::reportLostReplies);
+        Workers.startOptional("reverted-chunks", Workers.Priority.NORMAL, () -> reverted.runUntil(closed));
+    }
+
+    private boolean reportLostReplies() {
+        String effect = "replies were lost while mfsmaster could not send, so some writes may wait for two minutes";
+        boolean hung = health.toleratedHang().isPresent();
+        lostRepliesProblem = lostReplies.needsRecovery(master().interposer().observe(), hung, BootClock.nanos())
+                ? cluster.stepDown()
+                        .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
+                        .map(refusal -> effect + "; a switchover would end that, but " + refusal)
+                : Optional.empty();
+        return true;
     }
 
     /**
@@ -401,6 +418,7 @@ public final class ActiveMaster implements AutoCloseable {
                         health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
                         health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
                         connections.problems(),
+                        lostRepliesProblem.stream().map(ProblemId.REPLIES_LOST::problem),
                         sync.problem(BootClock.nanos()).stream().map(ProblemId.CLIENTS_BLOCKED::problem),
                         master().interposerProblem().stream().map(ProblemId.INTERPOSER_INACTIVE::problem),
                         syncFailure().stream().map(ProblemId.SYNCHRONOUS_FAILED::problem))

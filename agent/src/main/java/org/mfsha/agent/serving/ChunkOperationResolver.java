@@ -5,12 +5,12 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.workers.Failures;
@@ -19,7 +19,6 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.ChunkOperation;
 import org.mfsha.moosefs.takeover.ChunkOperationCheck;
 import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.MetadataSource;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
@@ -28,6 +27,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 final class ChunkOperationResolver {
     private static final Logger LOG = System.getLogger(ChunkOperationResolver.class.getName());
     private static final long POLL_MILLIS = 100;
+    private static final long WAIT_STEP = Duration.ofMillis(20).toNanos();
 
     /**
      * The time limit of the search for the chunks that lost operations have replaced. The limit is this time plus
@@ -38,10 +38,12 @@ final class ChunkOperationResolver {
     private static final int SEARCH_TIME_FACTOR = 10;
 
     private final ChunkOperationCheck check;
+    private final KnownChunkservers known;
     private boolean asking = true;
 
-    private ChunkOperationResolver(ChunkOperationCheck check) {
+    private ChunkOperationResolver(ChunkOperationCheck check, KnownChunkservers known) {
         this.check = check;
+        this.known = known;
     }
 
     /**
@@ -49,25 +51,22 @@ final class ChunkOperationResolver {
      * undo those that were lost. Returns at once if there is no such operation. An I/O error only leaves operations
      * unverified.
      *
-     * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
-     * @param proxied whether the recovery proxy will handle the clients' requests
      * @param isLeader polled during the search for the chunks that the lost operations have replaced; the search ends
      *     when it returns false
      */
     static ChunkResolution run(
+            ChunkOperationCheck check,
+            KnownChunkservers known,
             Standby standby,
             MasterLauncher launcher,
-            LostTail lost,
-            Set<String> lostHost,
-            boolean proxied,
             BooleanSupplier isLeader,
             PhaseTimer phases)
             throws InterruptedException {
-        ChunkOperationCheck check = standby.checkChunkOperations(lost, lostHost, proxied);
         if (check.operations().isEmpty()) {
             return ChunkResolution.NONE;
         }
-        new ChunkOperationResolver(check).askAll();
+        known.absentSince(BootClock.nanos()).forEach(check::wasAbsentSince);
+        new ChunkOperationResolver(check, known).askAll();
         ChunkResolution resolution = ChunkResolution.NONE;
         if (check.operations().stream().anyMatch(check::isInDoubt)) {
             Duration limit = MIN_SEARCH_TIME.plus(standby.loadTime().multipliedBy(SEARCH_TIME_FACTOR));
@@ -89,15 +88,13 @@ final class ChunkOperationResolver {
     }
 
     private synchronized void askAll() throws InterruptedException {
-        long startedAt = BootClock.nanos();
         check.chunkservers().forEach(server -> Workers.startVirtual("check-chunks", () -> ask(server)));
         try {
-            while (true) {
-                long left = startedAt + check.timeout().toNanos() - BootClock.nanos();
-                if (left <= 0) {
-                    return;
-                }
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+            // A stall of this process counts as one step, because it shows nothing about the chunkservers.
+            for (long waited = 0; waited < check.timeout().toNanos(); ) {
+                long startedAt = BootClock.nanos();
+                TimeUnit.NANOSECONDS.timedWait(this, WAIT_STEP);
+                waited += Math.min(BootClock.nanos() - startedAt, WAIT_STEP);
             }
         } finally {
             asking = false; // Later replies must not change the check while it decides.
@@ -105,8 +102,8 @@ final class ChunkOperationResolver {
     }
 
     private void ask(InetSocketAddress server) {
-        try (ChunkserverProbe probe = ChunkserverProbe.connect(server)) {
-            boolean scanning = probe.isScanning();
+        try (ChunkserverProbe probe = known.connect(server)) {
+            boolean scanning = probe.disks() == ChunkserverProbe.Disks.SCANNING;
             update(() -> check.connected(server, scanning));
             for (ChunkOperation operation : check.operations()) {
                 while (needsReply(operation)) {

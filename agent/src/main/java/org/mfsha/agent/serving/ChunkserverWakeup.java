@@ -3,17 +3,15 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
-import org.mfsha.moosefs.wire.ChunkserverProbe;
 
 /**
  * Connects once to each chunkserver that is absent after a takeover, so that it notices a dead connection to a previous
@@ -36,11 +34,13 @@ final class ChunkserverWakeup {
     private static final long MAX_DELAY_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final ChunkserverWatch.Source source;
+    private final KnownChunkservers known;
 
     /** The endpoints of the chunkservers that have connected to this master, or have accepted a connection. */
     private final Set<String> awake = ConcurrentHashMap.newKeySet();
 
-    ChunkserverWakeup(ChunkserverWatch.Source source) {
+    ChunkserverWakeup(ChunkserverWatch.Source source, KnownChunkservers known) {
+        this.known = known;
         this.source = source;
     }
 
@@ -85,13 +85,8 @@ final class ChunkserverWakeup {
     }
 
     private void wake(Chunkserver server) {
-        try {
-            ChunkserverProbe.connect(new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port()))
-                    .close();
+        if (known.isReachable(server)) {
             awake.add(server.endpoint());
-        } catch (IOException e) {
-            // The chunkserver may have been stopped on purpose, and the recovery reports those that it awaits.
-            LOG.log(Level.DEBUG, "could not connect to chunkserver {0}: {1}", server.endpoint(), e.getMessage());
         }
     }
 }

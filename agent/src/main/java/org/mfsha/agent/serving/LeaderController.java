@@ -216,10 +216,9 @@ public final class LeaderController {
         master.onGuardSuspended(events::guardSuspended);
         long epoch = request.epoch();
         boolean listening = false;
-        Recovery.Predecessor predecessor =
-                request.predecessor(config.get().cluster(), knownConnections, virtualIp.ports());
-        Recovery recovery =
-                Recovery.prepare(virtualIp, predecessor, cluster.deletions(), master.interposer(), settings);
+        Recovery.Predecessor predecessor = request.predecessor(
+                config.get().cluster(), knownConnections, cluster.chunkservers(), virtualIp.ports());
+        Recovery recovery = Recovery.prepare(virtualIp, predecessor, cluster, master.interposer(), settings);
         request.phases().endPhase("prepare-proxy");
         try {
             // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
@@ -237,11 +236,10 @@ public final class LeaderController {
             SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
             ChunkResolution chunks = ChunkOperationResolver.run(
+                    standby.checkChunkOperations(lost, predecessor.lostHost(), recovery.isProxying()),
+                    cluster.chunkservers(),
                     standby,
                     launcher,
-                    lost,
-                    predecessor.lostHost(),
-                    recovery.isProxying(),
                     () -> leaseOf(epoch).isPresent(),
                     request.phases());
             var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS)), lost);

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
@@ -142,13 +143,15 @@ public record TakeoverRequest(
     }
 
     /** Returns the last known state of the previous leader, for the recovery. */
-    Recovery.Predecessor predecessor(ClusterConfig cluster, KnownConnections known, MasterPorts ports) {
+    Recovery.Predecessor predecessor(
+            ClusterConfig cluster, KnownConnections known, KnownChunkservers chunkservers, MasterPorts ports) {
         boolean hostMayBeDown = reason() == EpochRecord.Reason.LEASE_LOST || reason() == EpochRecord.Reason.FORCED;
         String previous = previousLeader().orElse("");
         Set<String> lostHost = cluster.candidates().stream()
                 .filter(node -> hostMayBeDown && node.name().equals(previous))
                 .filter(node -> !node.equals(cluster.self()))
                 .flatMap(node -> node.addresses().ipv4().stream())
+                .flatMap(chunkservers::addressesOf)
                 .map(InetAddress::getHostAddress)
                 .collect(Collectors.toSet());
         return new Recovery.Predecessor(
@@ -190,7 +193,8 @@ public record TakeoverRequest(
                 adoption.map(Adoption.Result::drained)
                         .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty(),
-                warnings.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", warnings)));
+                warnings.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", warnings)),
+                Optional.empty());
     }
 
     private String reasonLabel(boolean coldStart) {

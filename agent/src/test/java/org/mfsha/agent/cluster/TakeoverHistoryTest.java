@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
@@ -157,13 +159,15 @@ final class TakeoverHistoryTest {
                 0,
                 false,
                 Optional.empty(),
-                Optional.of("w".repeat(200)));
+                Optional.of("w".repeat(200)),
+                Optional.of(new RevertedChunks(100_000, Collections.nCopies(9, 4_000_000_000L), AT)));
 
         history.addSerialized(List.of(TakeoverHistory.serialize(record)));
 
         assertThat(TakeoverHistory.serialize(record)).hasSizeLessThanOrEqualTo(800);
         TakeoverRecord received = history.last().orElseThrow();
         assertThat(received.warning()).isEqualTo(record.warning());
+        assertThat(received.reverted()).isEqualTo(record.reverted());
         assertThat(received.phases().stream().mapToLong(Phase::micros).sum()).isEqualTo(14_000_000);
     }
 
@@ -272,6 +276,7 @@ final class TakeoverHistoryTest {
                 lost,
                 lost.size(),
                 false,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
     }

@@ -152,6 +152,7 @@ final class CompatibilityTest {
         List<String> promised = new ArrayList<>(Files.readAllLines(release.resolve("problem-ids.txt")));
         // The changelog of 0.3.0 has announced the removal of these.
         promised.removeAll(List.of("packet-queue-missing", "container-not-synchronous"));
+        promised.remove("chunkserver-port"); // Any port works now, so the finding cannot occur.
 
         assertThat(ProblemId.values()).extracting(ProblemId::label).containsAll(promised);
     }

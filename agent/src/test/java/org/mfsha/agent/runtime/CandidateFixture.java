@@ -30,6 +30,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionRecord;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.MessageDispatcher;
@@ -400,6 +401,7 @@ final class CandidateFixture implements AutoCloseable {
                 events,
                 view,
                 TakeoverHistory.open(root),
+                new KnownChunkservers(),
                 new DeletionRecord(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
                 new StepDown(members, network, peers, events, view),
                 new CountDownLatch(1));

@@ -30,6 +30,7 @@ final class LocalChunkserverTest {
                 0,
                 true,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         return StatusExamples.of("m1", Optional.of(leader), "", 2, List.of(), List.of())
                 .withLastTakeover(Optional.of(takeover));

@@ -90,13 +90,6 @@ final class ProblemCollectorTest {
     }
 
     @Test
-    void reportsMissingHotStandby() {
-        assertThat(problems.list(List.of(leader("a"), unreachable("b"), witness("c")), List.of(), Optional.empty()))
-                .extracting(Problem::id)
-                .contains(ProblemId.NO_HOT_STANDBY);
-    }
-
-    @Test
     void reportsWhyStandbyIsNotReady() {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
@@ -179,6 +172,7 @@ final class ProblemCollectorTest {
                 List.of("one", "two"),
                 2,
                 false,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
     }

@@ -12,14 +12,15 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 final class ChunkserverWakeupTest {
     private Optional<List<Chunkserver>> listed = Optional.empty();
-    private final ChunkserverWakeup wakeup =
-            new ChunkserverWakeup(() -> new ChunkserverList(listed.orElseThrow(IOException::new)));
+    private final ChunkserverWakeup wakeup = new ChunkserverWakeup(
+            () -> new ChunkserverList(listed.orElseThrow(IOException::new)), new KnownChunkservers());
     private ServerSocketChannel listener;
 
     @BeforeEach

@@ -76,6 +76,8 @@ public final class StepDownPolicy {
         UNREACHABLE,
         /** The leader cannot write its changelog, or soon will be unable to. */
         DISK_FULL,
+        /** Replies and commands of mfsmaster were lost, and only the recovery after a takeover repairs the effects. */
+        REPLIES_LOST,
         /** The operator prefers another candidate. */
         FAILBACK
     }

@@ -7,6 +7,7 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,10 +25,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.ClientTools;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
@@ -249,6 +252,57 @@ class LostChunkCommandsLabTest {
 
     @Test
     @Tag("long")
+    void operationsAreUndoneIfTheMastersHaveNoAddressInTheNetworkForData() throws Exception {
+        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 1), prepared -> {
+            for (Host host : prepared.lab().hosts()) {
+                if (host.kind() == HostKind.CANDIDATE) {
+                    Files.write(
+                            host.etc("mfsmaster.cfg"),
+                            List.of(
+                                    "REMAP_BITS = 24",
+                                    "REMAP_SOURCE_IP_CLASS = 10.77.0.0",
+                                    "REMAP_DESTINATION_IP_CLASS = 10.99.0.0"),
+                            StandardOpenOption.APPEND);
+                } else {
+                    String address = host.address().replace("10.77.", "10.99.") + "/24";
+                    Commands.run(host.namespace().inside(List.of("ip", "address", "add", address, "dev", "eth0")));
+                }
+            }
+        })) {
+            assertSwitchoverUndoesAllOperations(cluster, new Operations(cluster, 2));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void operationsAreUndoneAlthoughARetiredChunkserverIsStillListed() throws Exception {
+        var site = new SmallSite(2, 1, true, false, 0);
+        try (Cluster cluster =
+                Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> site.prepare(prepared.lab()))) {
+            site.complete(cluster.lab());
+            var operations = new Operations(cluster, 2);
+            Thread.sleep(Duration.ofSeconds(5)); // The time since the retirement.
+            String standby = cluster.otherCandidate(cluster.leader().node());
+            // The standby's chunkserver must miss the commands too. Its agent sends its queries from a low port.
+            addRule(cluster, cluster.otherCandidate(standby), "tcp sport 9420 tcp dport > 1023 drop");
+
+            assertSwitchoverUndoesAllOperations(cluster, operations);
+        }
+    }
+
+    private static void assertSwitchoverUndoesAllOperations(Cluster cluster, Operations operations) throws Exception {
+        String leader = cluster.leader().node();
+        String standby = cluster.otherCandidate(leader);
+        operations.startWithoutChunkservers(leader, standby);
+
+        cluster.lab().switchover(Optional.empty());
+
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("unverified");
+        operations.assertNothingLost("before");
+    }
+
+    @Test
+    @Tag("long")
     void filesWithOneCopyOnLostHostKeepTheirPreviousChunks() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1))) {
             AgentStatus leader = cluster.leader();
@@ -293,6 +347,7 @@ class LostChunkCommandsLabTest {
             AgentStatus leader = cluster.leader();
             String standby = cluster.otherCandidate(leader.node());
             addRule(cluster, standby, "tcp dport 9422 drop");
+            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[chunkservers-unreachable]");
             var operations = new Operations(cluster, 2);
             operations.changes.removeIf(change -> !change.file().equals("live/duplicated-truncated"));
             operations.startWithoutChunkservers(leader.node(), standby);
@@ -304,6 +359,7 @@ class LostChunkCommandsLabTest {
             assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("no acknowledged");
             assertThat(cluster.log(standby))
                     .contains("(/live/duplicated-truncated)", "which a snapshot may still have");
+            cluster.awaitProblem("w1", "chunkservers-unreachable", standby);
             cluster.restoreSteadyState();
             cluster.lab().switchover(Optional.empty());
             cluster.awaitProblem(leader.node(), "chunks-missing", "an earlier takeover");

@@ -44,7 +44,17 @@ class HardeningIT {
     void interposerExportsOnlyTheFunctionsThatItReplaces() throws Exception {
         assertThat(findAll("(?:GLOBAL|WEAK) +\\w+ +\\d+ (\\w+)", readelf(INTERPOSER, "--dyn-syms")))
                 .containsExactlyInAnyOrder(
-                        "accept", "close", "writev", "read", "poll", "__poll_chk", "fopen", "fopen64", "fileno");
+                        "listen",
+                        "time",
+                        "accept",
+                        "close",
+                        "writev",
+                        "read",
+                        "poll",
+                        "__poll_chk",
+                        "fopen",
+                        "fopen64",
+                        "fileno");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.moosefs.wire.ChunkProgress;
@@ -96,6 +97,7 @@ public final class Registration {
     }
 
     private final Expectation expectation;
+    private final Set<String> diskless = new HashSet<>();
     private Optional<ChunkProgress> chunks = Optional.empty();
     private int connected;
     private int expected;
@@ -150,7 +152,9 @@ public final class Registration {
                 : (int) list.servers().stream()
                         .filter(server -> server.connected() || !server.maintenance())
                         .count();
-        scanning = missing > 0 && list.servers().stream().anyMatch(server -> server.connected() && !server.hasDisks());
+        scanning = missing > 0
+                && list.unusable().stream()
+                        .anyMatch(server -> server.connected() && !diskless.contains(server.endpoint()));
         absent = connected < list.servers().size();
         if (connected > maxConnected) {
             maxConnected = connected;
@@ -166,6 +170,11 @@ public final class Registration {
         if (firstCopies.isEmpty() && counters.registeredCopies() > 0) {
             firstCopies = Optional.of(new Sample(counters.registeredCopies(), now));
         }
+    }
+
+    /** Records that the chunkserver with this {@link Chunkserver#endpoint} has no disk to scan. */
+    public void hasLostAllDisks(String endpoint) {
+        diskless.add(endpoint);
     }
 
     /** Records that the master did not respond. Chunkservers cannot connect then either, so the timeouts restart. */

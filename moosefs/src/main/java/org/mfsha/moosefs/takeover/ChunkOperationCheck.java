@@ -95,6 +95,7 @@ public final class ChunkOperationCheck {
     private final Set<InetSocketAddress> awaited;
     private final Set<InetSocketAddress> alive = new HashSet<>();
     private final Set<InetSocketAddress> scanning = new HashSet<>();
+    private final Map<InetSocketAddress, Long> absentSince = new HashMap<>();
     private boolean survivorAnswered;
 
     ChunkOperationCheck(
@@ -123,6 +124,14 @@ public final class ChunkOperationCheck {
     /** Returns whether no reply has shown yet that the operation was executed. */
     public boolean isInDoubt(ChunkOperation operation) {
         return inDoubt.containsKey(operation);
+    }
+
+    /**
+     * Records that the previous master had no connection to a chunkserver from the entry with this version on, so that
+     * its silence leaves no doubt about later operations. It must still be asked, because it may just have returned.
+     */
+    public void wasAbsentSince(InetSocketAddress chunkserver, long entryVersion) {
+        absentSince.put(chunkserver, entryVersion);
     }
 
     /** Records that a chunkserver has answered its first request, and whether it has yet to scan a disk. */
@@ -182,10 +191,21 @@ public final class ChunkOperationCheck {
     private List<String> silentChunkservers(ChunkOperation operation) {
         Set<InetSocketAddress> answered = inDoubt.getOrDefault(operation, new Replies()).answered;
         return chunkservers.stream()
-                .filter(server -> !answered.contains(server))
+                .filter(server -> !answered.contains(server) && !hasMissed(server, operation))
                 .map(server -> server.getAddress().getHostAddress() + ":" + server.getPort())
                 .sorted()
                 .toList();
+    }
+
+    /**
+     * Returns whether a chunkserver was absent when the command was sent. It could have returned unnoticed just before,
+     * so this is false if it is running now, or if a firewall or the loss of its host may explain its silence.
+     */
+    private boolean hasMissed(InetSocketAddress chunkserver, ChunkOperation operation) {
+        return absentSince.getOrDefault(chunkserver, Long.MAX_VALUE) <= operation.entryVersion()
+                && survivorAnswered
+                && !alive.contains(chunkserver)
+                && !isOnLostHost(chunkserver);
     }
 
     private boolean isCertainlyLost(ChunkOperation operation) {

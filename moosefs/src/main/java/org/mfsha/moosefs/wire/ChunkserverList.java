@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.wire;
 
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,6 +41,18 @@ public record ChunkserverList(List<Chunkserver> servers) {
         public String endpoint() {
             return address + ":" + port;
         }
+
+        /** Returns the address at which it accepts clients. */
+        public InetSocketAddress socketAddress() {
+            return new InetSocketAddress(Inet4Address.ofLiteral(address), port);
+        }
+    }
+
+    /** Returns the chunkservers whose copies the master cannot know, because they are absent or have no disk yet. */
+    public List<Chunkserver> unusable() {
+        return servers.stream()
+                .filter(server -> !server.connected() || !server.hasDisks())
+                .toList();
     }
 
     /** Returns whether every chunkserver that is not in maintenance is connected. */

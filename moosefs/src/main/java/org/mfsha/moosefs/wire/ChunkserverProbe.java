@@ -1,10 +1,15 @@
 package org.mfsha.moosefs.wire;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Asks a chunkserver whether it has a chunk, as a client would. Not thread-safe.
@@ -31,7 +36,9 @@ public final class ChunkserverProbe implements AutoCloseable {
     /** CLTOCS_HDD_LIST. The reply has {@code size:16 path flags:8 error:96 used:64 total:64 ...} for each disk. */
     private static final int DISK_LIST = 600;
 
-    private static final int DISK_DAMAGED = 2;
+    /** CS_HDD_DAMAGED and CS_HDD_INVALID. */
+    private static final int DISK_FAILED = 2 | 8;
+
     private static final int DISK_SCANNING = 4;
     private static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
@@ -73,6 +80,15 @@ public final class ChunkserverProbe implements AutoCloseable {
         UNKNOWN
     }
 
+    /** The state of a chunkserver's disks. */
+    public enum Disks {
+        /** It has no working disk. */
+        NONE,
+        /** It has yet to finish scanning a disk, and may report chunks on that disk as absent. */
+        SCANNING,
+        READY
+    }
+
     private ChunkserverProbe(PacketChannel channel) {
         this.channel = channel;
     }
@@ -80,6 +96,40 @@ public final class ChunkserverProbe implements AutoCloseable {
     /** Connects to the port at which a chunkserver accepts clients. */
     public static ChunkserverProbe connect(InetSocketAddress chunkserver) throws IOException {
         return new ChunkserverProbe(PacketChannel.connect(chunkserver, CONNECT_TIMEOUT, MAX_PAYLOAD_BYTES));
+    }
+
+    /**
+     * Connects to a chunkserver that has two addresses, of which this host may reach only one. Both are tried at once.
+     *
+     * @param threads runs the attempts
+     */
+    public static ChunkserverProbe connect(InetSocketAddress chunkserver, String otherAddress, Executor threads)
+            throws IOException {
+        var other = new InetSocketAddress(Inet4Address.ofLiteral(otherAddress), chunkserver.getPort());
+        if (other.equals(chunkserver)) {
+            return connect(chunkserver);
+        }
+        var first = new CompletableFuture<ChunkserverProbe>();
+        var oneFailed = new AtomicBoolean();
+        for (InetSocketAddress address : List.of(chunkserver, other)) {
+            threads.execute(() -> {
+                try {
+                    ChunkserverProbe probe = connect(address);
+                    if (!first.complete(probe)) {
+                        probe.close();
+                    }
+                } catch (IOException e) {
+                    if (oneFailed.getAndSet(true)) {
+                        first.completeExceptionally(e);
+                    }
+                }
+            });
+        }
+        try {
+            return first.join(); // Each attempt has a timeout.
+        } catch (CompletionException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /**
@@ -139,15 +189,15 @@ public final class ChunkserverProbe implements AutoCloseable {
     }
 
     /**
-     * Returns whether the chunkserver has yet to finish scanning a disk. Until then, it may report chunks on that disk
-     * as absent. Unlike a read, this request does not wait for the disks (hddspacemgr.c, hdd_diskinfo_data).
+     * Returns the state of the disks. Unlike a read, this request does not wait for them (hddspacemgr.c,
+     * hdd_diskinfo_data).
      *
      * @throws IOException as for {@link #find}
      */
-    public boolean isScanning() throws IOException {
+    public Disks disks() throws IOException {
         channel.send(Packet.empty(DISK_LIST));
         var in = new PayloadReader("disk list from " + channel.peer(), channel.expect(DISK_LIST + 1, REPLY_TIMEOUT));
-        boolean scanning = false;
+        Disks disks = Disks.NONE;
         while (in.remaining() > 0) {
             int entryBytes = in.u16();
             int followingBytes = in.remaining() - entryBytes;
@@ -155,10 +205,14 @@ public final class ChunkserverProbe implements AutoCloseable {
             int flags = in.u8();
             in.skip(12 + Long.BYTES);
             long totalBytes = in.i64(); // 0 until the scan has ended, also before it has started
-            scanning |= (flags & DISK_SCANNING) != 0 || (totalBytes == 0 && (flags & DISK_DAMAGED) == 0);
+            boolean failed = (flags & DISK_FAILED) != 0;
+            if ((flags & DISK_SCANNING) != 0 || (totalBytes == 0 && !failed)) {
+                return Disks.SCANNING;
+            }
+            disks = failed ? disks : Disks.READY;
             in.skip(Math.max(0, in.remaining() - followingBytes));
         }
-        return scanning;
+        return disks;
     }
 
     @Override

@@ -38,7 +38,9 @@ final class RegistrationTest {
                         servers.charAt(i) == '+'))
                 .toList();
         registration.observe(
-                new ChunkserverList(list), new ChunkProgress(copies, 1_000, 0, 0, registering, false), nanos(millis));
+                new ChunkserverList(list),
+                new ChunkProgress(copies, 1_000, 0, 0, registering, false, 0, 1),
+                nanos(millis));
         return registration.progress(nanos(millis));
     }
 
@@ -253,5 +255,15 @@ final class RegistrationTest {
 
         assertThat(sample(1_400, "+++", 105, true).remaining()).isEmpty();
         assertThat(sample(2_400, "+++", 400, true).remaining()).hasValue(Duration.ofSeconds(4));
+    }
+
+    @Test
+    void doesNotWaitForTheScanOfAChunkserverThatHasLostAllDisks() {
+        sample(100, "++s", 600, false);
+        assertThat(sample(200, "++s", 600, false).finished()).isFalse();
+
+        registration.hasLostAllDisks("10.0.0.2:9422");
+
+        assertThat(sample(300, "++s", 600, false).finished()).isTrue();
     }
 }

@@ -46,6 +46,7 @@ final class Chunks {
     private final Set<Chunkserver> cutOff = new LinkedHashSet<>();
     private long spaceKnownAt = Long.MAX_VALUE;
     private boolean replicating;
+    private boolean jobsPaused;
 
     Chunks(Simulation simulation, Master master) {
         this.simulation = simulation;
@@ -109,6 +110,9 @@ final class Chunks {
     void disconnect(Chunkserver server) {
         if (links.remove(server) != null) {
             events.trace(0, () -> "mfsmaster drops " + server);
+            if (master.isAlive()) {
+                simulation.leader().ifPresent(Leader::reviewChunkJobs);
+            }
             new HashMap<>(states).forEach((id, state) -> {
                 state.needsNewVersion |= state.copies.remove(server) != null;
                 finish(id, server, false);
@@ -287,10 +291,17 @@ final class Chunks {
         repeat(events.between(30 * SECOND, 300 * SECOND), 300 * SECOND, this::loopOverChunks);
     }
 
+    /** Stops or continues the loops. A write still starts the replication of its own chunk (chunk_do_fast_job). */
+    void pauseJobs(boolean paused) {
+        jobsPaused = paused;
+    }
+
     private void repeat(long delay, long interval, Runnable job) {
         events.after(delay, () -> {
             if (master.isAlive()) {
-                job.run();
+                if (!jobsPaused) {
+                    job.run();
+                }
                 repeat(interval, interval, job);
             }
         });
@@ -298,10 +309,12 @@ final class Chunks {
 
     /** Accepts a version that is off by one if enough copies are there (chunk_do_jobs). */
     private void loopOverChunks() {
+        int enough = simulation.settings.major() == 4 ? Math.min(goal, links.size()) : goal;
         metadata.chunks.forEach((id, chunk) -> {
             int best = bestVersion(id);
             if (validCopies(id).isEmpty()
-                    && copies(id).size() >= goal
+                    && !isRegistering()
+                    && copies(id).size() >= enough
                     && best > 0
                     && Math.abs(best - chunk.version) == 1
                     && !master.isLocked(id)) {
@@ -323,12 +336,18 @@ final class Chunks {
     ChunkProgress progress() {
         long expected = 0;
         long registered = 0;
+        long missing = 0;
+        int fewest = Integer.MAX_VALUE;
         for (var chunk : metadata.chunks.entrySet()) {
             if (chunk.getValue().files > 0) {
                 expected += goal;
-                registered += Math.min(goal, validCopies(chunk.getKey()).size());
+                int valid = validCopies(chunk.getKey()).size();
+                registered += Math.min(goal, valid);
+                missing += valid == 0 ? 1 : 0;
+                fewest = valid > 0 && valid < goal ? Math.min(fewest, valid) : fewest;
             }
         }
-        return new ChunkProgress(registered, expected, 0, 0, isRegistering(), false);
+        return new ChunkProgress(
+                registered, expected, 0, missing, isRegistering(), false, missing > 0 ? goal : 0, fewest);
     }
 }

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.Client;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
@@ -40,6 +41,7 @@ final class Leader {
     private final Predecessor predecessor;
     private final RecoveryPolicy policy;
     private final Registration registration;
+    private final ChunkJobPolicy chunkJobs = new ChunkJobPolicy(Duration.ZERO);
     private final Set<Long> notCarriedOver;
     private final Map<Long, Duration> departed;
     private final Set<Long> awaitedClients;
@@ -122,20 +124,38 @@ final class Leader {
         }
         boolean finished = progress.finished();
         if (!finished) {
-            var version = MooseVersion.ofWire(Wire.version(simulation.settings.major()));
-            List<ChunkserverList.Chunkserver> servers = simulation.chunkservers.stream()
-                    .map(server -> new ChunkserverList.Chunkserver(
-                            server.address(), 9422, version, master.chunks.isConnected(server), false, true))
-                    .toList();
-            registration.observe(new ChunkserverList(servers), master.chunks.progress(), events.now());
+            registration.observe(chunkservers(), master.chunks.progress(), events.now());
         }
         progress = registration.progress(events.now());
         if (progress.finished() && !finished) {
             events.trace(0, () -> "registration has finished");
             master.chunks.allowReplication();
+            reviewChunkJobs();
             registration.replicationAllowed(events.now());
         }
         events.after(Math.clamp((events.now() - master.startedAt) / 20, 20 * MILLI, 500 * MILLI), this::poll);
+    }
+
+    private ChunkserverList chunkservers() {
+        var version = MooseVersion.ofWire(Wire.version(simulation.settings.major()));
+        return new ChunkserverList(simulation.chunkservers.stream()
+                .map(server -> new ChunkserverList.Chunkserver(
+                        server.address(), 9422, version, master.chunks.isConnected(server), false, true))
+                .toList());
+    }
+
+    /** Pauses the chunk jobs until the policy allows them, as the interposer and {@code ChunkMonitor} do. */
+    void reviewChunkJobs() {
+        master.chunks.pauseJobs(true);
+        events.after(0, this::pollChunkJobs);
+    }
+
+    private void pollChunkJobs() {
+        if (chunkJobs.decide(chunkservers(), master.chunks.progress(), events.now()) == ChunkJobPolicy.Decision.RUN) {
+            master.chunks.pauseJobs(false);
+        } else if (master.isAlive()) {
+            events.after(Events.SECOND, this::pollChunkJobs);
+        }
     }
 
     private void tick() {

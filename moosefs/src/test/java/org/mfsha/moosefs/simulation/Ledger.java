@@ -397,6 +397,11 @@ final class Ledger {
         if (!copies(chunkId, metadata.chunk(chunkId).version).isEmpty()) {
             metadata.files.forEach((inode, file) -> {
                 if (file.chunks.containsValue(chunkId)) {
+                    require(
+                            simulation.settings.goal() == 1,
+                            Invariant.NO_REVERTED_CHUNK,
+                            inode,
+                            () -> "mfsmaster has accepted an outdated copy of chunk " + chunkId);
                     splitVersions.add(inode);
                 }
             });

@@ -27,7 +27,7 @@ final class RecoveryVariantsTest {
             # An append waits for an inherited lock.
             RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
-            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 1584
+            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 1783
             # Appends leave threads for other operations.
             RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 176
             # A write fails after an append has overtaken it.
@@ -53,6 +53,8 @@ final class RecoveryVariantsTest {
             RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
             # A version is repaired only when that is safe.
             ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 1783
+            # The chunk jobs wait for the current copy.
+            ChunkJobPolicy, decide, isAtRisk, false, NO_REVERTED_CHUNK, 6795
             # The handover waits for absent clients.
             RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 180
             """)

@@ -436,4 +436,27 @@ class ChunkOperationCheckTest {
                 .asString()
                 .contains(reason);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 10.0.0.9, false, true",
+        "1, 10.0.0.9, false, false",
+        "0, 10.0.0.2, false, false",
+        "0, 10.0.0.9, true, false"
+    })
+    void ignoresSilenceOfAChunkserverOnlyIfItWasAbsentFromTheEntryOn(
+            long laterEntries, String lostAddress, boolean running, boolean undone) throws IOException {
+        log("SETVERSION(70,9) TRUNC(5,1):70");
+        lostHost = Set.of(lostAddress);
+        ChunkOperationCheck check = check();
+        ChunkOperation operation = check.operations().getFirst();
+
+        check.wasAbsentSince(SECOND, operation.entryVersion() + laterEntries);
+        check.replied(FIRST, operation, HAS_PREVIOUS_VERSION);
+        if (running) {
+            check.connected(SECOND, true);
+        }
+
+        assertThat(check.resolve(source).entries()).isEqualTo(undone ? List.of("SETVERSION(70,9)") : List.of());
+    }
 }

@@ -88,7 +88,7 @@ class ChunkserverProbeTest {
                     FakeMaster.writePacket(out, DISK_LIST_REPLY, list.toByteArray());
                 });
                 ChunkserverProbe probe = ChunkserverProbe.connect(chunkserver.address())) {
-            return probe.isScanning();
+            return probe.disks() == ChunkserverProbe.Disks.SCANNING;
         }
     }
 }

@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MasterProbeTest {
@@ -77,31 +76,8 @@ class MasterProbeTest {
                 });
                 MasterProbe probe = MasterProbe.connect(master.address(), LONG_TIMEOUT)) {
             assertThat(probe.chunkProgress())
-                    .isEqualTo(new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, true));
+                    .isEqualTo(new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, false, 3, 1));
         }
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "2, 0 1, 2, false", // MooseFS 3
-        "8, 0 1 2 3, 1, false",
-        "8, 0 1 2 3, 3, true",
-        "8, 0 2, 2, true", // on disks that are marked for removal
-        "8, 0 1 4 5, 2, true", // erasure-coded
-        "8, 0 1 6 7, 2, true"
-    })
-    void rulesOutSurplusOnlyForPlainCopiesWithinTheirGoal(int tables, String filled, int copies, boolean expected)
-            throws Exception {
-        ByteBuffer matrix = ByteBuffer.allocate(1 + tables * 484);
-        for (String table : filled.split(" ", -1)) {
-            int start = 1 + Integer.parseInt(table) * 484;
-            matrix.putInt(start + 4 * (2 * 11 + copies), 1); // goal 2
-            matrix.putInt(start + 4 * 2, 1); // The copies of a chunk without a file do not matter.
-        }
-
-        var reply = new Packet(Packet.CHUNKS_MATRIX_REPLY, matrix.array());
-
-        assertThat(ChunkProgress.parse(reply, "master").mayHaveSurplus()).isEqualTo(expected);
     }
 
     @Test

@@ -23,7 +23,12 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
 
     @Override
     public String subject() {
-        return status.flatMap(Status::leader).map(leader -> "leader " + leader).orElse("agent");
+        String redundancy = status.flatMap(Status::redundancy)
+                .map(answer -> " (" + answer.reason() + ")")
+                .orElse("");
+        return status.flatMap(Status::leader)
+                .map(leader -> "leader " + leader + redundancy)
+                .orElse("agent");
     }
 
     @Override

@@ -1,14 +1,13 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.io.IOException;
-import java.net.Inet4Address;
-import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
-import org.mfsha.moosefs.wire.ChunkserverProbe;
 
 /**
  * Checks that this host can connect to the chunkservers, as a new leader does to verify interrupted commands.
@@ -17,25 +16,18 @@ import org.mfsha.moosefs.wire.ChunkserverProbe;
  */
 record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) implements Check {
     /** Connects to all chunkservers in parallel, which takes at most one connection timeout. */
-    static ChunkserverAccessCheck probe(ServingCheck serving) {
+    static ChunkserverAccessCheck probe(ServingCheck serving, Path masterCfg) throws IOException {
+        var known = new KnownChunkservers();
+        known.configure(masterCfg);
         List<CompletableFuture<List<String>>> results = serving.chunkservers().servers().stream()
                 .filter(Chunkserver::connected)
                 .map(server -> CompletableFuture.supplyAsync(
-                        () -> accepts(server) ? List.<String>of() : List.of(server.endpoint()),
+                        () -> known.isReachable(server) ? List.<String>of() : List.of(server.endpoint()),
                         task -> Workers.startVirtual("probe-chunkserver", task)))
                 .toList();
         return new ChunkserverAccessCheck(
                 serving,
                 results.stream().flatMap(result -> result.join().stream()).toList());
-    }
-
-    private static boolean accepts(Chunkserver server) {
-        try (var _ = ChunkserverProbe.connect(
-                new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port()))) {
-            return true;
-        } catch (IOException _) {
-            return false; // The caller reports the chunkserver as unreachable.
-        }
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.moosefs.config.MasterConfigFile;
-import org.mfsha.moosefs.wire.ChunkserverList;
 
 /**
  * Checks that a chunkserver or metalogger on this host is configured to find a new leader, and to reconnect quickly.
@@ -21,7 +20,6 @@ import org.mfsha.moosefs.wire.ChunkserverList;
  * @param virtualIp the virtual IP, if it is configured on this node
  * @param hasStableSourceAddress whether it connects to mfsmaster from a fixed source address, even while this host is
  *     the leader
- * @param dataPort its {@code CSSERV_LISTEN_PORT}, if set
  * @param skipsFsync whether it is a chunkserver without {@code HDD_FSYNC_BEFORE_CLOSE}, which is off by default
  *     (hddspacemgr.c, 3.0.117 to 4.59.2)
  */
@@ -32,7 +30,7 @@ public record ChunkserverConfigCheck(
         Optional<Inet4Address> resolved,
         Optional<Inet4Address> virtualIp,
         boolean hasStableSourceAddress,
-        Optional<String> dataPort,
+
         boolean skipsFsync)
         implements Check {
     private static final String DELAY_KEY = "MASTER_RECONNECTION_DELAY";
@@ -61,7 +59,6 @@ public record ChunkserverConfigCheck(
                 resolver.resolve(host),
                 virtualIp.map(VirtualIpConfig::address),
                 hasStableSourceAddress,
-                file.value("CSSERV_LISTEN_PORT"),
                 cfg.getFileName().toString().startsWith("mfschunkserver")
                         && file.value(FSYNC_KEY).orElse("0").equals("0"));
     }
@@ -99,14 +96,6 @@ public record ChunkserverConfigCheck(
                             + "reconnect, and all writes wait for a chunkserver until then",
                     "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
         }
-        dataPort.filter(port -> !port.equals(Integer.toString(ChunkserverList.DEFAULT_PORT)))
-                .ifPresent(port -> findings.add(new Finding(
-                        ProblemId.CHUNKSERVER_PORT,
-                        cfg + " has CSSERV_LISTEN_PORT = " + port,
-                        "if this host is lost, the other nodes do not reset their "
-                                + "connections to that port, and writes can wait for 80 s",
-                        "use the default port " + ChunkserverList.DEFAULT_PORT
-                                + " for a chunkserver on a node, then restart it")));
         if (skipsFsync) {
             findings.add(new Finding(
                     ProblemId.CHUNKSERVER_FSYNC,

@@ -224,11 +224,14 @@ public final class HostChecks {
     private List<Check> serving(Inet4Address virtualIp) {
         try (MasterProbe master = MasterProbe.connect(
                 new InetSocketAddress(virtualIp, config.master().ports().clients()), PROBE_TIMEOUT)) {
-            var serving = new ServingCheck(
-                    master.info(), master.chunkservers(), master.chunkProgress().endangeredChunks(), master.clients());
+            var serving = new ServingCheck(master.info(), master.chunkservers(), master.clients());
             var moving = new MovingPeersCheck(serving, config.virtualIpAddresses());
             return config.cluster().self().kind().hasReplica()
-                    ? List.of(serving, moving, ChunkserverAccessCheck.probe(serving))
+                    ? List.of(
+                            serving,
+                            moving,
+                            ChunkserverAccessCheck.probe(
+                                    serving, config.master().cfg()))
                     : List.of(serving, moving);
         } catch (ProtocolException e) {
             return List.of(new CheckFailed("the status of the serving mfsmaster", Failures.message(e)));

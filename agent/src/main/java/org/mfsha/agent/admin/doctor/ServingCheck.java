@@ -16,10 +16,9 @@ import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
  * Checks the state reported by the mfsmaster at the virtual IP, whether or not mfsha manages it: metadata saves,
- * disconnected chunkservers, endangered chunks, and the versions of chunkservers and clients.
+ * disconnected chunkservers, and the versions of chunkservers and clients.
  */
-record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endangeredChunks, ClientList clients)
-        implements Check {
+record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList clients) implements Check {
     @Override
     public String subject() {
         long connected =
@@ -55,14 +54,6 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, long endang
                     "no chunkserver is connected",
                     "no file can be read or written",
                     "start the chunkservers, and check that their MASTER_HOST resolves to the virtual IP"));
-        }
-        if (endangeredChunks > 0) {
-            findings.add(new Finding(
-                    ProblemId.CHUNKS_ENDANGERED,
-                    endangeredChunks + " chunks that should have several copies have only one",
-                    "clients that need these chunks will block or get errors if the "
-                            + "chunkserver with the only copy is restarted or fails",
-                    "wait until MooseFS has replicated them before you restart a chunkserver"));
         }
         Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
         if (!newer.isEmpty()) {

@@ -8,6 +8,7 @@ import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Redundancy;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
@@ -148,6 +149,12 @@ final class Health {
         return new Result(
                 lag <= maxLag.orElse(lag),
                 self.name() + " is a remote standby with a lag of " + lag + " changelog entries");
+    }
+
+    /** Checks that the cluster can lose any one host now. */
+    static Result redundant(Snapshot snapshot) {
+        Redundancy answer = snapshot.status().redundancy().orElseThrow();
+        return new Result(answer.canLoseHost(), answer.reason());
     }
 
     /** Checks that the agent's core thread is running, regardless of the state of the cluster. */

@@ -55,6 +55,7 @@ final class Routes {
             case "/leader" -> Optional.of(check(Health::leader));
             case "/standby" -> Optional.of(check(snapshot -> Health.standby(snapshot, lag)));
             case "/readyz" -> Optional.of(check(snapshot -> Health.ready(snapshot, lag)));
+            case "/redundant" -> Optional.of(check(Health::redundant));
             case "/healthz" -> Optional.of(check(Health::alive));
             default -> Optional.empty();
         };
@@ -105,7 +106,8 @@ final class Routes {
             default ->
                 Response.text(
                         Response.NOT_FOUND,
-                        "not found; available paths: / /status /history /metrics /leader /standby /readyz /healthz");
+                        "not found; available paths: / /status /history /metrics /leader /standby /readyz /healthz"
+                                + " /redundant");
         };
     }
 }

@@ -228,14 +228,16 @@ final class LeaderProbe {
     /**
      * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
      */
-    private static boolean query(InetSocketAddress endpoint, boolean isClientPort) throws BindException {
+    private boolean query(InetSocketAddress endpoint, boolean isClientPort) throws BindException {
         try (var socket = new Socket()) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
             socket.connect(endpoint, (int) QUERY_TIMEOUT.toMillis());
             if (isClientPort) {
-                MasterProbe.over(socket, QUERY_TIMEOUT).version();
+                MasterProbe master = MasterProbe.over(socket, QUERY_TIMEOUT);
+                master.version();
+                listChunkservers(master);
             }
             return true;
         } catch (BindException e) {
@@ -243,6 +245,15 @@ final class LeaderProbe {
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
             return false;
+        }
+    }
+
+    /** A failure does not make the leader unreachable, because mfsmaster has just replied. */
+    private void listChunkservers(MasterProbe master) {
+        try {
+            var _ = cluster.chunkservers().update(master);
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not list the chunkservers: {0}", e.getMessage());
         }
     }
 }

@@ -51,6 +51,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final Optional<Position> finalPosition;
     private final Supplier<Duration> voteWriteTime;
     private final LeaderProbe leaderProbe;
+    private final ChunkserverPathMonitor chunkserverPaths = new ChunkserverPathMonitor();
     private final CheckFailure pathFailure = new CheckFailure("whether clients can reach the candidates");
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
@@ -82,11 +83,15 @@ public final class ReadinessMonitor implements AutoCloseable {
 
     /**
      * Returns the problems that are not degradations: settings that differ between nodes or are not in effect yet, the
-     * {@linkplain LeaderProbe#problem problem with probing the leader}, and a test of the clients' path that keeps
-     * failing to run.
+     * {@linkplain LeaderProbe#problem problem with probing the leader}, unreachable chunkservers, and a test of the
+     * clients' path that keeps failing to run.
      */
     public Stream<Problem> problems() {
-        return Stream.of(settings.problems().stream(), leaderProbe.problem().stream(), pathFailure.problem().stream())
+        return Stream.of(
+                        settings.problems().stream(),
+                        leaderProbe.problem().stream(),
+                        chunkserverPaths.problem().stream(),
+                        pathFailure.problem().stream())
                 .flatMap(problems -> problems);
     }
 
@@ -108,6 +113,10 @@ public final class ReadinessMonitor implements AutoCloseable {
         sync.ifPresent(configSync -> {
             repeat("config-fetch", configSync::catchUp);
             repeat("config-check", configSync::checkHost);
+            repeat("chunkserver-probe", ChunkserverPathMonitor.INTERVAL, () -> {
+                cluster.chunkservers().configure(config().master().cfg());
+                chunkserverPaths.check(cluster.chunkservers());
+            });
         });
     }
 

@@ -1,6 +1,7 @@
 package org.mfsha.agent.cluster.status;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,9 +14,9 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
- * Predicts what the cluster would lose through a planned change, such as the restart of a node. It considers the
- * service itself, the quorum, the possibility of a failover, the second copy of the metadata, and the copies of chunks.
- * All commands use this rule instead of one of their own. Immutable, and performs no I/O.
+ * Predicts what the cluster would lose through the loss of a host, or a planned change such as a restart. It considers
+ * the service, the quorum, the possibility of a failover, the second copy of the metadata, and the copies of chunks.
+ * The status and all commands use this rule instead of one of their own. Immutable, and performs no I/O.
  *
  * <p>The input is a {@link Status}, so that a command can apply the rule while the agent still runs the previous
  * release, as it does during a package upgrade.
@@ -33,6 +34,53 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     /** The reasons for a missing leader that an election can end. */
     private static final Set<NoLeaderId> BEFORE_ELECTION =
             Set.of(NoLeaderId.PAUSED, NoLeaderId.NO_NODE_READY, NoLeaderId.ELECTION);
+
+    /**
+     * Returns the status with its {@link Redundancy}, and with a problem for a missing standby or vote. The problems
+     * are sorted, the most urgent first.
+     */
+    public Status withRedundancy() {
+        Layout layout = layout();
+        List<Problem> problems = new ArrayList<>(status.problems());
+        if (status.leader().isPresent() && !layout.hasStandby(Member::hot)) {
+            problems.addFirst(
+                    ProblemId.NO_HOT_STANDBY.problem("there is no hot standby: if the leader fails now, no node can"
+                            + " take over until a standby is ready"));
+        }
+        if (status.leader().isPresent() && !external && layout.spareVotes() < 1) {
+            problems.addFirst(ProblemId.NO_SPARE_VOTE.problem("only " + String.join(", ", layout.voting())
+                    + " can vote: if one of them fails now, the file system stops. Bring back the other nodes"));
+        }
+        problems.sort(Comparator.comparing(problem -> problem.id().impact()));
+        Redundancy answer = whyNotRedundant(layout, problems)
+                .map(reason -> new Redundancy(false, reason))
+                .orElse(new Redundancy(true, "the cluster can lose any one host"));
+        return status.withRedundancy(answer, problems);
+    }
+
+    private Optional<String> whyNotRedundant(Layout layout, List<Problem> problems) {
+        List<String> causes = problems.stream()
+                .map(Problem::id)
+                .filter(id -> id.impact() == Impact.NO_FAILOVER || id.impact() == Impact.OUTAGE)
+                .map(ProblemId::label)
+                .distinct()
+                .toList();
+        if (status.leader().isEmpty()) {
+            return Optional.of("the cluster has no leader");
+        }
+        if (!causes.isEmpty()) {
+            return Optional.of("the cluster cannot lose a host now, because of " + String.join(", ", causes));
+        }
+        if (status.pause().isPresent()) {
+            return Optional.of("no node takes over while failover is paused");
+        }
+        if (strict && layout.standbys().stream().filter(Member::stores).count() < 2) {
+            return Optional.of("the loss of a candidate blocks the clients, because SYNCHRONOUS is strict");
+        }
+        return status.recovery()
+                .filter(recovery -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
+                .map(_ -> "the chunkservers have not reported all their copies yet");
+    }
 
     /** Returns what the cluster would lack after a disruption, outages first. Empty if it would lack nothing. */
     public List<Risk> risksOf(Disruption disruption) {

@@ -22,6 +22,7 @@ import java.util.function.Predicate;
  * @param pause the current failover pause, if any
  * @param synchronous the state of synchronous replication as last reported by the leader; empty if it is disabled
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
+ * @param redundancy whether the cluster can lose a host now; empty if the agent is older than release 0.5.0
  */
 public record Status(
         String node,
@@ -37,7 +38,8 @@ public record Status(
         List<Problem> problems,
         Optional<PauseStatus> pause,
         Optional<SynchronousStatus> synchronous,
-        Optional<RecoveryStatus> recovery) {
+        Optional<RecoveryStatus> recovery,
+        Optional<Redundancy> redundancy) {
     /** The problems that release 0.1.0 does not know. {@code CompatibilityTest} checks that none is missing. */
     private static final Set<ProblemId> ADDED_IN_0_2 = Set.of(
             ProblemId.MASTER_FAILED_DURING_PAUSE,
@@ -48,6 +50,8 @@ public record Status(
             ProblemId.NO_CHUNKSERVERS,
             ProblemId.DELETIONS_UNVERIFIED,
             ProblemId.OUTDATED_FILES,
+            ProblemId.CHUNKS_ENDANGERED,
+            ProblemId.CHUNKSERVERS_UNREACHABLE,
             ProblemId.AGENT_CONFIG_ERROR,
             ProblemId.MASTER_CONFIG_ERROR,
             ProblemId.CHECK_FAILED);
@@ -58,6 +62,10 @@ public record Status(
     /** The problems that release 0.3.0 does not know. */
     private static final Set<ProblemId> ADDED_IN_0_4 = Set.of(ProblemId.INTERPOSER_INACTIVE);
 
+    /** The problems that release 0.4.0 does not know. */
+    private static final Set<ProblemId> ADDED_IN_0_5 =
+            Set.of(ProblemId.NO_SPARE_VOTE, ProblemId.CHUNKS_REVERTED, ProblemId.REPLIES_LOST);
+
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
@@ -65,7 +73,11 @@ public record Status(
 
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
-        return with(takeover, problems, noLeaderId);
+        return with(takeover, problems, noLeaderId, redundancy);
+    }
+
+    Status withRedundancy(Redundancy answer, List<Problem> listed) {
+        return with(lastTakeover, listed, noLeaderId, Optional.of(answer));
     }
 
     /**
@@ -79,7 +91,8 @@ public record Status(
         boolean isOlder = release.orElse("0.2.0").equals("0.2.0");
         Predicate<ProblemId> unknown = id -> (ADDED_IN_0_2.contains(id) && release.isEmpty())
                 || (ADDED_IN_0_3.contains(id) && isOlder)
-                || (ADDED_IN_0_4.contains(id) && (isOlder || release.get().matches("0\\.3\\.[0-9]+")));
+                || (ADDED_IN_0_4.contains(id) && (isOlder || release.get().matches("0\\.3\\.[0-9]+")))
+                || (ADDED_IN_0_5.contains(id) && (isOlder || release.get().matches("0\\.[34]\\.[0-9]+")));
         return with(
                 lastTakeover,
                 problems.stream()
@@ -88,10 +101,15 @@ public record Status(
                                         "[" + problem.id().label() + "] " + problem.message())
                                 : problem)
                         .toList(),
-                noLeaderId.filter(id -> !isOlder || id != NoLeaderId.DISSOLVED));
+                noLeaderId.filter(id -> !isOlder || id != NoLeaderId.DISSOLVED),
+                redundancy);
     }
 
-    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed, Optional<NoLeaderId> reasonId) {
+    private Status with(
+            Optional<TakeoverRecord> takeover,
+            List<Problem> listed,
+            Optional<NoLeaderId> reasonId,
+            Optional<Redundancy> answer) {
         return new Status(
                 node,
                 leader,
@@ -106,6 +124,7 @@ public record Status(
                 listed,
                 pause,
                 synchronous,
-                recovery);
+                recovery,
+                answer);
     }
 }

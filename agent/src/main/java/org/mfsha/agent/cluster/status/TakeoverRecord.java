@@ -22,6 +22,7 @@ import org.mfsha.core.history.EpochRecord.Reason;
  * @param hasAllAcked whether the new leader is guaranteed to have every change that was acknowledged to clients
  * @param recovery the outcome of the recovery; empty until it has finished, or if the leader never reported it
  * @param warning a danger to data that the takeover could not exclude, with its remedy
+ * @param reverted the outdated copies that mfsmaster has accepted at any time of this leadership
  */
 public record TakeoverRecord(
         long epoch,
@@ -35,7 +36,8 @@ public record TakeoverRecord(
         long lostCount,
         boolean hasAllAcked,
         Optional<RecoveryRecord> recovery,
-        Optional<String> warning) {
+        Optional<String> warning,
+        Optional<RevertedChunks> reverted) {
     /** The reason of a takeover that undid changes at the operator's request. */
     public static final String ROLLBACK = "rollback";
 
@@ -93,7 +95,8 @@ public record TakeoverRecord(
                 count,
                 hasAllAcked,
                 recovery,
-                warning);
+                warning,
+                reverted);
     }
 
     /** Returns a copy in which the first two phases are one. There must be at least two. */
@@ -113,11 +116,17 @@ public record TakeoverRecord(
                 lostCount,
                 hasAllAcked,
                 recovery,
-                warning);
+                warning,
+                reverted);
     }
 
     /** Returns a copy with the recovery outcome replaced. */
     public TakeoverRecord withRecovery(Optional<RecoveryRecord> outcome) {
+        return withOutcome(outcome, reverted);
+    }
+
+    /** Returns a copy with the recovery outcome and the reverted chunks replaced. */
+    public TakeoverRecord withOutcome(Optional<RecoveryRecord> outcome, Optional<RevertedChunks> chunks) {
         return new TakeoverRecord(
                 epoch,
                 leader,
@@ -130,6 +139,7 @@ public record TakeoverRecord(
                 lostCount,
                 hasAllAcked,
                 outcome,
-                warning);
+                warning,
+                chunks);
     }
 }

@@ -3,8 +3,6 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -43,6 +42,7 @@ final class DeletionVerifier {
 
     private final VirtualIp virtualIp;
     private final DeletionRecord record;
+    private final KnownChunkservers known;
     private final DeletionCheck check;
     private final CountDownLatch closed;
 
@@ -56,9 +56,15 @@ final class DeletionVerifier {
      *
      * @param closed released when the node stops serving
      */
-    DeletionVerifier(VirtualIp virtualIp, DeletionRecord record, DeletionCheck check, CountDownLatch closed) {
+    DeletionVerifier(
+            VirtualIp virtualIp,
+            DeletionRecord record,
+            KnownChunkservers known,
+            DeletionCheck check,
+            CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.record = record;
+        this.known = known;
         this.check = check;
         this.closed = closed;
     }
@@ -128,8 +134,7 @@ final class DeletionVerifier {
     }
 
     private void ask(Chunkserver server, Set<Long> chunks) {
-        var endpoint = new InetSocketAddress(Inet4Address.ofLiteral(server.address()), server.port());
-        try (ChunkserverProbe probe = ChunkserverProbe.connect(endpoint)) {
+        try (ChunkserverProbe probe = known.connect(server.socketAddress())) {
             for (long chunk : chunks) {
                 ChunkserverProbe.Presence presence = probe.find(chunk);
                 synchronized (this) {

@@ -21,7 +21,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
@@ -41,6 +43,7 @@ import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
@@ -69,6 +72,12 @@ public final class Recovery implements AutoCloseable {
      * their maximum retry delay.
      */
     private static final Duration UNKNOWN_OUTAGE = Duration.ofHours(1);
+
+    /**
+     * For this long after its start, MooseFS 4 refuses writes to chunks that lack a copy, because their chunkservers
+     * may yet connect (chunks.c, chunk_univ_multi_modify). The proxy knows which ones to await, so it skips the period.
+     */
+    private static final Duration STARTUP_PERIOD = Duration.ofSeconds(6);
 
     /**
      * The last known state of the previous leader.
@@ -102,7 +111,7 @@ public final class Recovery implements AutoCloseable {
             long startedAt,
             RegistrationMonitor monitor,
             DeletionVerifier verifier,
-            UnverifiedChunks unverified,
+            ChunkMonitor copies,
             Optional<ProxyLoop> loop,
             PortMove move,
             Thread thread) {}
@@ -115,6 +124,7 @@ public final class Recovery implements AutoCloseable {
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
     private final DeletionRecord deletions;
+    private final KnownChunkservers chunkservers;
     private final Interposer interposer;
     private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
@@ -127,14 +137,11 @@ public final class Recovery implements AutoCloseable {
     private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
     private Recovery(
-            VirtualIp virtualIp,
-            Predecessor predecessor,
-            DeletionRecord deletions,
-            Interposer interposer,
-            Config config) {
+            VirtualIp virtualIp, Predecessor predecessor, Cluster cluster, Interposer interposer, Config config) {
         this.interposer = interposer;
         this.virtualIp = virtualIp;
-        this.deletions = deletions;
+        this.deletions = cluster.deletions();
+        this.chunkservers = cluster.chunkservers();
         // The benchmarks create this file for their comparison with an unpaced registration.
         boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
         this.pacing = new Pacing(
@@ -164,6 +171,7 @@ public final class Recovery implements AutoCloseable {
                         virtualIp.clientEndpoint().getAddress(),
                         Host.local().addresses()));
         this.sockets = openProxy();
+        sockets.ifPresent(_ -> interposer.backdateStart(STARTUP_PERIOD));
     }
 
     private static Stream<Peer> peers(String kind, List<ClientConnection> connections, Set<String> excluded) {
@@ -195,12 +203,8 @@ public final class Recovery implements AutoCloseable {
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(
-            VirtualIp virtualIp,
-            Predecessor predecessor,
-            DeletionRecord deletions,
-            Interposer interposer,
-            Config config) {
-        return new Recovery(virtualIp, predecessor, deletions, interposer, config);
+            VirtualIp virtualIp, Predecessor predecessor, Cluster cluster, Interposer interposer, Config config) {
+        return new Recovery(virtualIp, predecessor, cluster, interposer, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -266,16 +270,15 @@ public final class Recovery implements AutoCloseable {
         }
         deletions.startServing(now);
         var verifier = new DeletionVerifier(
-                virtualIp, deletions, new DeletionCheck(expectation.replicationTimeout(), now), closed);
+                virtualIp, deletions, chunkservers, new DeletionCheck(expectation.replicationTimeout(), now), closed);
+        var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
+        var jobs = new ChunkJobPolicy(expectation.replicationTimeout());
+        var copies = new ChunkMonitor(virtualIp, interposer, chunkservers, jobs, unverified, () -> {
+            replication.apply();
+            reload.run();
+        });
         var monitor = new RegistrationMonitor(
-                virtualIp,
-                expectation,
-                verifier,
-                () -> {
-                    replication.apply();
-                    reload.run();
-                },
-                closed);
+                virtualIp, expectation, verifier, chunkservers, () -> copies.start(closed), closed);
         var move = new PortMove(virtualIp, clientPort, reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
                 opened,
@@ -289,17 +292,14 @@ public final class Recovery implements AutoCloseable {
                         .toList()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacing));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
-        var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
-        running = Optional.of(new Running(now, monitor, verifier, unverified, loop, move, thread));
+        running = Optional.of(new Running(now, monitor, verifier, copies, loop, move, thread));
         thread.start();
         Workers.startOptional(
                 "deferred-messages",
                 Workers.Priority.INHERITED,
                 new DeferralLoop(interposer, deletions, pacing, closed)::run);
         Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
-        Workers.startVirtual(
-                "unverified-chunks",
-                () -> unverified.run(() -> monitor.progress().finished(), closed));
+        Workers.startVirtual("unverified-chunks", () -> unverified.run(closed));
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
@@ -475,8 +475,7 @@ public final class Recovery implements AutoCloseable {
                                 .stream(),
                         running.flatMap(current -> current.verifier().problem()).stream()
                                 .map(ProblemId.DELETIONS_UNVERIFIED::problem),
-                        running.flatMap(current -> current.unverified().problem()).stream()
-                                .map(ProblemId.CHUNKS_MISSING::problem),
+                        running.stream().flatMap(current -> current.copies().problems().stream()),
                         running.flatMap(current -> current.monitor().problem()).stream()
                                 .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
                         absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem))

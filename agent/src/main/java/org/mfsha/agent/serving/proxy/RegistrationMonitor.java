@@ -3,22 +3,28 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Polls mfsmaster for the progress of chunk registration, which mfsmaster does not announce, and enables chunk
- * replication when registration has finished. {@link #run} needs a dedicated thread; the other methods may be called by
- * any thread.
+ * Polls mfsmaster for the progress of chunk registration, which mfsmaster does not announce. {@link #run} needs a
+ * dedicated thread; the other methods may be called by any thread.
  */
 final class RegistrationMonitor {
     private static final Logger LOG = System.getLogger(RegistrationMonitor.class.getName());
@@ -35,7 +41,10 @@ final class RegistrationMonitor {
     private final VirtualIp virtualIp;
     private final Registration.Expectation expectation;
     private final DeletionVerifier verifier;
-    private final Recovery.Reconfiguration replication;
+    private final KnownChunkservers known;
+    private final Runnable onFinished;
+    private final Set<InetSocketAddress> askedForDisks = new HashSet<>();
+    private final Set<String> diskless = ConcurrentHashMap.newKeySet();
     private final CountDownLatch closed;
     private volatile Registration.Progress progress = Registration.Progress.NONE;
     private volatile Optional<Duration> duration = Optional.empty();
@@ -49,18 +58,21 @@ final class RegistrationMonitor {
      * Creates the monitor; {@link #run} starts it.
      *
      * @param verifier can delay replication after the registration
+     * @param onFinished called once, when neither the registration nor the verifier delays chunk replication
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
             VirtualIp virtualIp,
             Registration.Expectation expectation,
             DeletionVerifier verifier,
-            Recovery.Reconfiguration replication,
+            KnownChunkservers known,
+            Runnable onFinished,
             CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.expectation = expectation;
         this.verifier = verifier;
-        this.replication = replication;
+        this.onFinished = onFinished;
+        this.known = known;
         this.closed = closed;
     }
 
@@ -79,13 +91,13 @@ final class RegistrationMonitor {
         return duration;
     }
 
-    /** Returns the error, if any, that prevents the monitor from reading the progress or from enabling replication. */
+    /** Returns the error, if any, that prevents the monitor from reading the progress. */
     Optional<String> problem() {
         return problem;
     }
 
     /**
-     * Polls until replication is enabled and has settled, or until the node stops serving.
+     * Polls until the registration has settled, or until the node stops serving.
      *
      * @param pacing is informed of the progress
      */
@@ -106,7 +118,9 @@ final class RegistrationMonitor {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }
                 if (progress.finished() && !replicating && blocked.isEmpty()) {
-                    enableReplication(registration);
+                    onFinished.run();
+                    replicating = true;
+                    registration.replicationAllowed(BootClock.nanos());
                 }
             } while (!progress.settled()
                     && !closed.await(
@@ -125,6 +139,10 @@ final class RegistrationMonitor {
                 masterVersion = Optional.of(probe.get().version());
             }
             ChunkserverList chunkservers = probe.get().chunkservers();
+            chunkservers.unusable().stream()
+                    .filter(server -> server.connected() && askedForDisks.add(server.socketAddress()))
+                    .forEach(server -> Workers.startVirtual("check-disks", () -> checkDisks(server)));
+            diskless.forEach(registration::hasLostAllDisks);
             registration.observe(chunkservers, probe.get().chunkProgress(), BootClock.nanos());
         } catch (ProtocolException e) {
             report("could not decode the chunk registration progress reported by "
@@ -138,6 +156,17 @@ final class RegistrationMonitor {
         }
     }
 
+    /** In mfsmaster's list, a chunkserver that has lost all its disks looks like one that is still scanning them. */
+    private void checkDisks(ChunkserverList.Chunkserver server) {
+        try (ChunkserverProbe chunkserver = known.connect(server.socketAddress())) {
+            if (chunkserver.disks() == ChunkserverProbe.Disks.NONE) {
+                diskless.add(server.endpoint());
+            }
+        } catch (IOException e) {
+            LOG.log(Level.INFO, "assuming that {0} is scanning its disks: {1}", server.endpoint(), e.getMessage());
+        }
+    }
+
     private void finished(Duration elapsed) {
         duration = Optional.of(elapsed);
         LOG.log(
@@ -148,18 +177,6 @@ final class RegistrationMonitor {
                 progress.chunkserversExpected(),
                 progress.copiesRegistered(),
                 progress.copiesExpected());
-    }
-
-    private void enableReplication(Registration registration) {
-        try {
-            replication.apply();
-            replicating = true;
-            registration.replicationAllowed(BootClock.nanos());
-            problem = Optional.empty();
-            LOG.log(Level.INFO, "chunk replication is enabled");
-        } catch (IOException e) {
-            report("could not enable chunk replication, retrying: " + e.getMessage());
-        }
     }
 
     private void report(String message) {

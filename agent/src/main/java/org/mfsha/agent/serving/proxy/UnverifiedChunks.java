@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.ChunkResolution.Unverified;
@@ -28,7 +29,6 @@ final class UnverifiedChunks {
     private final VirtualIp virtualIp;
     private final List<Unverified> unverified;
     private final boolean earlierUnverified;
-    private volatile long missingChunks;
     private int logged;
 
     /**
@@ -45,26 +45,22 @@ final class UnverifiedChunks {
     }
 
     /**
-     * Logs the unverified chunk operations with the paths of their files, and then polls mfsmaster until no chunk is
-     * missing.
+     * Logs the unverified chunk operations with the paths of their files.
      *
-     * @param registered tests whether registration has finished
      * @param closed released when the node stops serving
      */
-    void run(BooleanSupplier registered, CountDownLatch closed) {
+    void run(CountDownLatch closed) {
         try {
-            while ((earlierUnverified || !unverified.isEmpty())
-                    && !poll(registered.getAsBoolean())
-                    && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                // mfsmaster does not announce a change of its counters.
+            while (!unverified.isEmpty() && !log() && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                // mfsmaster is busy or suspended.
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Returns whether all chunks have a valid copy. */
-    private boolean poll(boolean registered) {
+    /** Returns whether all operations have been logged. */
+    private boolean log() {
         try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
             for (; logged < unverified.size(); logged++) {
                 Unverified next = unverified.get(logged);
@@ -76,10 +72,7 @@ final class UnverifiedChunks {
                         inode == 0 ? "unknown file" : Printable.of(master.path(inode)),
                         next.reason());
             }
-            if (registered) {
-                missingChunks = master.chunkProgress().missingChunks();
-                return missingChunks == 0;
-            }
+            return true;
         } catch (IOException e) {
             // The health check reports an mfsmaster that does not reply.
             LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about unverified chunks: " + e.getMessage());
@@ -92,9 +85,8 @@ final class UnverifiedChunks {
      * that may be the cause; empty if no chunk is missing. The message has no file names, because the status is served
      * without authentication.
      */
-    Optional<String> problem() {
-        long missing = missingChunks;
-        if (missing == 0) {
+    Optional<Problem> problem(long missing) {
+        if (missing == 0 || (unverified.isEmpty() && !earlierUnverified)) {
             return Optional.empty();
         }
         String named = unverified.stream()
@@ -105,7 +97,8 @@ final class UnverifiedChunks {
                 ? "an earlier takeover could not verify some chunk operations; see `mfsha history`"
                 : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
                         + "; the leader's log names the files";
-        return Optional.of("keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair: "
-                + missing + " chunks have no valid copy, and " + cause);
+        return Optional.of(ProblemId.CHUNKS_MISSING.problem(
+                "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair: " + missing
+                        + " chunks have no valid copy, and " + cause));
     }
 }

@@ -141,8 +141,9 @@ function clusterSummary(status) {
   const since = last && last.leader === status.leader && last.listeningAt
     ? "Serving as the MooseFS master since " + formatTime(new Date(last.listeningAt)) + ". " : "";
   if (status.pause) return since + "Failover is paused until " + formatTime(new Date(status.pause.until)) + ".";
+  if (!status.redundancy) return since; // The agent is older than this page.
+  if (!status.redundancy.canLoseHost) return since + toSentence(status.redundancy.reason);
   const hot = status.nodes.filter(node => node.hot && node.name !== status.leader).map(node => node.name);
-  if (!hot.length) return since + "If the leader fails now, no node can take over.";
   const guarantee = status.synchronous?.standbys.length
     ? ", with all changes acknowledged since " + formatTime(new Date(status.synchronous.since)) : "";
   return since + "If the leader fails, " + joinWithOr(hot) + " takes over automatically" + guarantee + ".";

@@ -74,7 +74,6 @@ public final class FindingExamples {
                         Optional.of(NODE_ADDRESS),
                         Optional.of(VIRTUAL_IP),
                         false,
-                        Optional.of("9522"),
                         true),
                 new ExistingMetadataCheck(MFS, false, true, true, false, now),
                 new ExistingMetadataCheck(MFS, false, true, false, false, now),
@@ -147,6 +146,7 @@ public final class FindingExamples {
                 0,
                 false,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         return StatusExamples.of("m1", Optional.of("m1"), "", 2, List.of(), List.of())
                 .withLastTakeover(Optional.of(takeover));
@@ -161,9 +161,6 @@ public final class FindingExamples {
 
     private static ServingCheck serving(List<Chunkserver> servers, List<Client> clients, boolean degraded) {
         return new ServingCheck(
-                new MasterInfo(NEW, 7, degraded),
-                new ChunkserverList(servers),
-                degraded ? 3 : 0,
-                new ClientList(clients));
+                new MasterInfo(NEW, 7, degraded), new ChunkserverList(servers), new ClientList(clients));
     }
 }

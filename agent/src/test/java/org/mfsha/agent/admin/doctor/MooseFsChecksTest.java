@@ -104,7 +104,7 @@ final class MooseFsChecksTest {
 
         private ServingCheck check(MasterInfo master, boolean connected) {
             Chunkserver server = new Chunkserver("10.77.0.31", 9422, VERSION, connected, false, true);
-            return new ServingCheck(master, new ChunkserverList(List.of(server)), 0, new ClientList(List.of()));
+            return new ServingCheck(master, new ChunkserverList(List.of(server)), new ClientList(List.of()));
         }
 
         @Test
@@ -144,18 +144,9 @@ final class MooseFsChecksTest {
         }
 
         @Test
-        void reportsEndangeredChunks() {
-            var master = new MasterInfo(VERSION, 7, false);
-            ChunkserverList servers = check(master, true).chunkservers();
-            assertThat(onlyFinding(new ServingCheck(master, servers, 3, new ClientList(List.of())))
-                            .summary())
-                    .startsWith("3 chunks");
-        }
-
-        @Test
         void masterWithoutAnyChunkserverDoesNotPass() {
             var check = new ServingCheck(
-                    new MasterInfo(VERSION, 7, false), new ChunkserverList(List.of()), 0, new ClientList(List.of()));
+                    new MasterInfo(VERSION, 7, false), new ChunkserverList(List.of()), new ClientList(List.of()));
             assertThat(onlyFinding(check).summary()).isEqualTo("no chunkserver is connected");
         }
 
@@ -170,9 +161,9 @@ final class MooseFsChecksTest {
             var same = new ChunkserverList(
                     List.of(new Chunkserver("10.77.0.31", 9422, master.version(), true, false, true)));
 
-            assertThat(onlyFinding(new ServingCheck(master, older, 0, clients)).summary())
+            assertThat(onlyFinding(new ServingCheck(master, older, clients)).summary())
                     .isEqualTo("some chunkservers are older than mfsmaster 4.60.0: 10.77.0.31 (4.59.2)");
-            assertThat(onlyFinding(new ServingCheck(master, same, 0, clients)).summary())
+            assertThat(onlyFinding(new ServingCheck(master, same, clients)).summary())
                     .isEqualTo("some clients are older than mfsmaster 4.60.0: 10.77.0.41 (3.0.117)");
         }
 
@@ -208,7 +199,6 @@ final class MooseFsChecksTest {
                     Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    Optional.of("9422"),
                     false);
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
             assertThat(onlyFinding(check).toMessage()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
@@ -240,7 +230,6 @@ final class MooseFsChecksTest {
                     Optional.of(VIRTUAL_IP),
                     Optional.of(VIRTUAL_IP),
                     true,
-                    Optional.of("9422"),
                     false);
             assertThat(onlyFinding(check).toMessage()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
         }

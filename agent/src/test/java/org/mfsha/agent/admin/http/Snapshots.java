@@ -33,6 +33,7 @@ final class Snapshots {
             7,
             false,
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
 
     private Snapshots() {}

@@ -231,4 +231,28 @@ final class RiskRuleTest {
 
         assertThat(rule.risksOfApplying().stream().anyMatch(Risk::isOutage)).isEqualTo(outage);
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', emptyValue = "", textBlock = """
+            m1 leader, m2 standby hot sync, w1 witness          | quorum   | true  | ''
+            m1 leader, m2 unreachable, m3 standby hot sync      | quorum   | false | no-spare-vote
+            m1 leader, m2 unreachable, m3 standby hot           | external | true  | ''
+            m1 leader, m2 standby hot sync, w1 unreachable      | quorum   | false | no-spare-vote
+            m1 leader, m2 standby hot sync, w1 witness mismatch | quorum   | false | no-spare-vote
+            m1 leader, m2 rebuilding sync, w1 witness           | quorum   | false | no-hot-standby
+            m1 leader, m2 unreachable, w1 witness               | quorum   | false | no-spare-vote no-hot-standby
+            m1 unreachable, m2 standby hot, w1 unreachable      | quorum   | false | ''
+            m1 leader, m2 standby hot sync, w1 witness          | strict   | false | ''
+            m1 leader, m2 standby hot sync, m3 standby hot sync | strict   | true  | ''
+            """)
+    void answersWhetherTheClusterCanLoseAHost(String cluster, String mode, boolean expected, String problems) {
+        Status status =
+                new RiskRule(rule(cluster).status(), mode.equals("external"), mode.equals("strict")).withRedundancy();
+
+        assertThat(status.redundancy().orElseThrow().canLoseHost()).isEqualTo(expected);
+        assertThat(status.problems().stream()
+                        .map(problem -> problem.id().label())
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(problems);
+    }
 }

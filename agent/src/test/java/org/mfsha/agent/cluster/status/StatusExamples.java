@@ -79,6 +79,7 @@ public final class StatusExamples {
                 problems,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -61,6 +61,7 @@ final class StatusTest {
             1,
             false,
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
 
     private static Status status(Optional<String> leader) {

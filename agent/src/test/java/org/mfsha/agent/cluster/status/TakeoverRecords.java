@@ -23,6 +23,7 @@ public final class TakeoverRecords {
                 0,
                 hasAllAcked,
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 }

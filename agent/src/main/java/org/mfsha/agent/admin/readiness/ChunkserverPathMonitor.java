@@ -1,0 +1,48 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.Host;
+import org.mfsha.moosefs.wire.ChunkserverList;
+
+/**
+ * Reports that this candidate reaches none of the chunkservers on other hosts. At a takeover, it could then not ask
+ * them about the previous leader's commands. {@link #check} needs a dedicated thread; {@link #problem} may be called by
+ * any thread.
+ */
+final class ChunkserverPathMonitor {
+    /** The time between two checks. */
+    static final Duration INTERVAL = Duration.ofSeconds(7);
+
+    /** These checks take longer than the 10 s for which mfsmaster lists a lost chunkserver as connected. */
+    private static final int MIN_FAILURES = 3;
+
+    private static final int MAX_TRIED = 3;
+
+    private final AtomicInteger failures = new AtomicInteger();
+
+    /** Connects to a few chunkservers, until one accepts. */
+    void check(KnownChunkservers known) {
+        Host host = Host.local();
+        List<ChunkserverList.Chunkserver> others = known.all().stream()
+                .filter(server -> server.connected()
+                        && !host.hasAddress(server.socketAddress().getAddress()))
+                .limit(MAX_TRIED)
+                .toList();
+        failures.set(others.isEmpty() || others.stream().anyMatch(known::isReachable) ? 0 : failures.get() + 1);
+    }
+
+    Optional<Problem> problem() {
+        if (failures.get() < MIN_FAILURES) {
+            return Optional.empty();
+        }
+        return Optional.of(ProblemId.CHUNKSERVERS_UNREACHABLE.problem(
+                "this node cannot connect to the chunkservers, so files with snapshots can lose data when it"
+                        + " takes over: allow it to reach their CSSERV_LISTEN_PORT"));
+    }
+}

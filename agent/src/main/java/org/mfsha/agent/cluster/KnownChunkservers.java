@@ -1,0 +1,104 @@
+package org.mfsha.agent.cluster;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.config.AddressRemap;
+import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverProbe;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Stores the chunkservers that the leader's mfsmaster has last listed, and connects to them. Each voter updates the
+ * list every few seconds, so that it has one when the leader fails. Thread-safe.
+ */
+public final class KnownChunkservers {
+    private static final Logger LOG = System.getLogger(KnownChunkservers.class.getName());
+
+    /** A chunkserver that an older list shows as disconnected may have returned. */
+    private static final long MAX_AGE = Duration.ofSeconds(30).toNanos();
+
+    private volatile AddressRemap remap = AddressRemap.NONE;
+    private volatile boolean keepsCopiesApart;
+    private List<ChunkserverList.Chunkserver> servers = List.of();
+    private Map<InetSocketAddress, Long> absentSince = Map.of();
+    private long listedAt;
+
+    /** Reads the settings about chunkservers from an mfsmaster.cfg. */
+    public void configure(Path masterCfg) throws IOException {
+        MasterConfigFile file = MasterConfigFile.read(masterCfg);
+        remap = AddressRemap.of(file);
+        keepsCopiesApart = !file.value("CHUNKS_UNIQUE_MODE").orElse("0").equals("0");
+    }
+
+    /** Returns whether mfsmaster avoids two copies of a chunk on one host (mfsmaster.cfg(5)). */
+    public boolean keepsCopiesApart() {
+        return keepsCopiesApart;
+    }
+
+    /** Requests the list from the serving mfsmaster, stores it, and returns it. */
+    public ChunkserverList update(MasterProbe master) throws IOException {
+        ChunkserverList list = master.chunkservers();
+        accept(list, master.info().metaVersion(), BootClock.nanos());
+        return list;
+    }
+
+    synchronized void accept(ChunkserverList list, long nextVersion, long now) {
+        Map<InetSocketAddress, Long> earlier = absentSince(now);
+        servers = list.servers();
+        listedAt = now;
+        absentSince = servers.stream()
+                .filter(server -> !server.connected())
+                .map(ChunkserverList.Chunkserver::socketAddress)
+                .distinct()
+                .collect(Collectors.toUnmodifiableMap(
+                        server -> server, server -> earlier.getOrDefault(server, nextVersion)));
+    }
+
+    /** Returns the latest list; empty if this node has never reached an mfsmaster. */
+    public synchronized List<ChunkserverList.Chunkserver> all() {
+        return servers;
+    }
+
+    /**
+     * Returns the disconnected chunkservers, each with the version of the first changelog entry that it is known to
+     * have missed. The result is empty if the list is too old.
+     *
+     * @param now nanoseconds on {@code CLOCK_BOOTTIME}
+     */
+    public synchronized Map<InetSocketAddress, Long> absentSince(long now) {
+        return now - listedAt < MAX_AGE ? absentSince : Map.of();
+    }
+
+    /** Returns a host's address, and the one with which mfsmaster lists its chunkservers. The two may be equal. */
+    public Stream<InetAddress> addressesOf(InetAddress host) {
+        return Stream.of(host, InetAddress.ofLiteral(remap.listed(host.getHostAddress())));
+    }
+
+    /** Connects to a chunkserver at its listed address, or at the one from which it connects to mfsmaster. */
+    public ChunkserverProbe connect(InetSocketAddress listed) throws IOException {
+        String original = remap.original(listed.getAddress().getHostAddress());
+        return ChunkserverProbe.connect(listed, original, task -> Workers.startVirtual("connect-chunkserver", task));
+    }
+
+    /** Returns whether a chunkserver accepts a connection. Blocks for up to two seconds. */
+    public boolean isReachable(ChunkserverList.Chunkserver server) {
+        try (var _ = connect(server.socketAddress())) {
+            return true;
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "could not connect to chunkserver {0}: {1}", server.endpoint(), e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package org.mfsha.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Collection;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MooseVersion;
+
+final class KnownChunkserversTest {
+    private static final long SECOND = 1_000_000_000;
+
+    private final KnownChunkservers known = new KnownChunkservers();
+
+    private Collection<Long> list(boolean connected, long version, long seconds) {
+        var server = new ChunkserverList.Chunkserver(
+                "10.0.0.1", 9422, new MooseVersion(4, 59, 2), connected, false, connected);
+        known.accept(new ChunkserverList(List.of(server)), version, seconds * SECOND);
+        return known.absentSince(seconds * SECOND).values();
+    }
+
+    @Test
+    void absenceStartsAgainAfterAReturnOrAGapInTheLists() {
+        assertThat(list(false, 10, 0)).containsExactly(10L);
+        assertThat(list(false, 20, 2)).containsExactly(10L);
+        assertThat(list(true, 30, 4)).isEmpty();
+        assertThat(list(false, 40, 6)).containsExactly(40L);
+
+        assertThat(known.absentSince(36 * SECOND)).isEmpty();
+        assertThat(list(false, 50, 36)).containsExactly(50L);
+    }
+}
