@@ -26,7 +26,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 public final class KnownChunkservers {
     private static final Logger LOG = System.getLogger(KnownChunkservers.class.getName());
 
-    /** A chunkserver that an older list shows as disconnected may have returned. */
+    /** {@link #absentSince} ignores an older list, because its disconnected chunkservers may have returned. */
     private static final long MAX_AGE = Duration.ofSeconds(30).toNanos();
 
     private volatile AddressRemap remap = AddressRemap.NONE;

@@ -27,7 +27,6 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 final class ChunkOperationResolver {
     private static final Logger LOG = System.getLogger(ChunkOperationResolver.class.getName());
     private static final long POLL_MILLIS = 100;
-    private static final long WAIT_STEP = Duration.ofMillis(20).toNanos();
 
     /**
      * The time limit of the search for the chunks that lost operations have replaced. The limit is this time plus
@@ -90,11 +89,10 @@ final class ChunkOperationResolver {
     private synchronized void askAll() throws InterruptedException {
         check.chunkservers().forEach(server -> Workers.startVirtual("check-chunks", () -> ask(server)));
         try {
-            // A stall of this process counts as one step, because it shows nothing about the chunkservers.
-            for (long waited = 0; waited < check.timeout().toNanos(); ) {
+            for (long step = 0; check.keepsWaiting(Duration.ofNanos(step)); ) {
                 long startedAt = BootClock.nanos();
-                TimeUnit.NANOSECONDS.timedWait(this, WAIT_STEP);
-                waited += Math.min(BootClock.nanos() - startedAt, WAIT_STEP);
+                TimeUnit.NANOSECONDS.timedWait(this, ChunkOperationCheck.WAIT_STEP.toNanos());
+                step = BootClock.nanos() - startedAt;
             }
         } finally {
             asking = false; // Later replies must not change the check while it decides.

@@ -389,6 +389,13 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.QUORUM_LOST)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
+    @Test
+    void rejectsImageWriteThatWaitsForALockAfterASwitchover() {
+        scenario.slowestMillis = Map.of("images-chaos", 82_000L);
+
+        assertThat(violations(FaultKind.SWITCHOVER)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
     private static Completion failure(String error) {
         return new Completion(FileOperation.on(FileOperation.Kind.CREATE, "f"), 0, 1, Completion.Outcome.FAILED, error);
     }

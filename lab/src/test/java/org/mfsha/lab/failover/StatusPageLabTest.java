@@ -69,6 +69,17 @@ class StatusPageLabTest extends SharedClusterTests {
     }
 
     @Test
+    void promisesNoTakeoverWithoutASpareVote() throws Exception {
+        open(cluster.lab().host(leader).address());
+        awaitText("#subline", "takes over automatically");
+
+        cluster.lab().powerOff("w1");
+
+        awaitText("#risk", "Cannot lose a host");
+        assertThat(browser.text("#subline")).contains("no-spare-vote").doesNotContain("takes over");
+    }
+
+    @Test
     void pageLoadedFromFailedLeaderKeepsUpdatingAndShowsNewLeader() throws Exception {
         open(cluster.lab().host(leader).address());
         awaitText("h1", leader + " is the leader.");

@@ -208,6 +208,7 @@ class SmallSiteLabTest {
             String leader = cluster.leader().node();
             lab.kill(leader, new ProcessSelector.Named("mfschunkserver"));
             cluster.awaitProblem("w1", "chunks-missing", "paused until then", "mfsfilerepair");
+            cluster.awaitProblem("w1", "chunks-endangered", IMAGES * CHUNKS + " chunks");
 
             new ClientTools(lab.host("client1")).run("mfsfilerepair", lab.mount("client1") + "/images/image0");
             assertThat(cluster.log(leader)).doesNotContain("accepted an outdated copy");

@@ -66,8 +66,8 @@ public final class ChunkJobPolicy {
     }
 
     /**
-     * Chunks with a goal of 1 do not count. They are missing whenever any chunkserver is, and have no second copy that
-     * could miss a write.
+     * Chunks with a goal of 1 do not count. They are missing whenever any chunkserver is, and hardly ever have an
+     * outdated copy.
      */
     private static boolean isAtRisk(ChunkserverList list, ChunkProgress chunks) {
         return chunks.highestMissingGoal() > 1

@@ -28,7 +28,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  * a chunkserver. Not thread-safe.
  *
  * <p>The caller asks every chunkserver about every operation, after the previous master has been fenced and before the
- * gate opens. It reports the replies until {@link #timeout} has passed, and then calls {@link #resolve}.
+ * gate opens. It reports the replies while {@link #keepsWaiting} is true, and then calls {@link #resolve}.
  *
  * <ul>
  *   <li>If any chunkserver has executed the command, the operation stands. A mount may have written to the chunk.
@@ -41,6 +41,9 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  * </ul>
  */
 public final class ChunkOperationCheck {
+    /** The longest wait between two calls of {@link #keepsWaiting}. */
+    public static final Duration WAIT_STEP = Duration.ofMillis(20);
+
     /**
      * How long to wait for a chunkserver that has not responded at all. Covers one retransmission of a SYN (RFC 6298,
      * section 2.1).
@@ -96,6 +99,7 @@ public final class ChunkOperationCheck {
     private final Set<InetSocketAddress> alive = new HashSet<>();
     private final Set<InetSocketAddress> scanning = new HashSet<>();
     private final Map<InetSocketAddress, Long> absentSince = new HashMap<>();
+    private Duration waited = Duration.ZERO;
     private boolean survivorAnswered;
 
     ChunkOperationCheck(
@@ -164,8 +168,19 @@ public final class ChunkOperationCheck {
         awaited.remove(chunkserver);
     }
 
+    /**
+     * Returns whether to wait for further replies.
+     *
+     * @param step the time since the previous call. More than {@link #WAIT_STEP} does not count, because a stall of the
+     *     caller shows nothing about the chunkservers
+     */
+    public boolean keepsWaiting(Duration step) {
+        waited = waited.plusNanos(Math.min(step.toNanos(), WAIT_STEP.toNanos()));
+        return waited.compareTo(timeout()) < 0;
+    }
+
     /** Returns for how long to wait for further replies, counted from the first request. */
-    public Duration timeout() {
+    Duration timeout() {
         if (inDoubt.isEmpty() || awaited.isEmpty()) {
             return Duration.ZERO;
         }

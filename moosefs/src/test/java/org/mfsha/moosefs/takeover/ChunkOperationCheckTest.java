@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -458,5 +459,17 @@ class ChunkOperationCheckTest {
         }
 
         assertThat(check.resolve(source).entries()).isEqualTo(undone ? List.of("SETVERSION(70,9)") : List.of());
+    }
+
+    @Test
+    void stallOfTheCallerDoesNotUseUpTheTimeForReplies() throws IOException {
+        log(DUPLICATION);
+        ChunkOperationCheck check = check();
+
+        assertThat(check.keepsWaiting(Duration.ofMinutes(1))).isTrue();
+        assertThat(Stream.generate(() -> ChunkOperationCheck.WAIT_STEP)
+                        .limit(100)
+                        .takeWhile(check::keepsWaiting))
+                .hasSize(58);
     }
 }

@@ -19,7 +19,7 @@ final class ChunkserverPathMonitor {
     /** The time between two checks. */
     static final Duration INTERVAL = Duration.ofSeconds(7);
 
-    /** These checks take longer than the 10 s for which mfsmaster lists a lost chunkserver as connected. */
+    /** Prevents a false alarm in the 10 s for which mfsmaster still lists a lost chunkserver as connected. */
     private static final int MIN_FAILURES = 3;
 
     private static final int MAX_TRIED = 3;

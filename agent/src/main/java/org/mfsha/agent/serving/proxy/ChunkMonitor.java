@@ -128,12 +128,14 @@ final class ChunkMonitor {
             return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem("a host with several chunkservers can have all"
                     + " copies of a chunk: set CHUNKS_UNIQUE_MODE = 1 in mfsmaster.cfg, and run `mfsha apply`"));
         }
+        boolean someWait = chunks.highestMissingGoal() > 1 && !list.unusable().isEmpty();
+        long count = chunks.endangeredChunks() + (someWait ? chunks.missingChunks() : 0);
         // A site with a single chunkserver has chosen to keep one copy, whatever its goals are.
-        if (chunks.endangeredChunks() == 0 || list.servers().size() < 2) {
+        if (count == 0 || list.servers().size() < 2) {
             return Optional.empty();
         }
-        return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem(chunks.endangeredChunks()
-                + " chunks have only one current copy: start any absent chunkserver, and stop no other one until"
+        return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem(count
+                + " chunks have at most one current copy: start any absent chunkserver, and stop no other one until"
                 + " MooseFS has replicated them"));
     }
 
@@ -152,8 +154,8 @@ final class ChunkMonitor {
             case PAUSE_WITHOUT_LIMIT -> " Replication and deletion are paused until then.";
         };
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(chunks.missingChunks()
-                + " chunks wait for the chunkservers on " + named + ": start them." + pause
-                + " Only if their disks are lost, accept the loss with mfsfilerepair"));
+                + " chunks wait for the chunkservers on " + named + ": restore them and their disks." + pause
+                + " If that is impossible, accept the loss with mfsfilerepair"));
     }
 
     /** Returns the problems that the latest poll has found. */

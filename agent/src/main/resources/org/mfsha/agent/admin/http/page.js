@@ -211,7 +211,8 @@ function redundancyWarning(status) {
   const lost = status.nodes.filter(node => !node.reachable);
   if (status.problems.some(problem => problem.impact === "outage")) return "Clients are not served";
   if (status.pause) return "Failover is paused";
-  if (!status.nodes.some(node => node.hot && node.name !== status.leader)) return "No hot standby";
+  if (status.problems.some(problem => problem.id === "no-hot-standby")) return "No hot standby";
+  if (status.redundancy?.canLoseHost === false) return "Cannot lose a host";
   if (lost.length) return formatCount(lost.length, "node is", "nodes are") + " unreachable";
   return status.problems.length ? formatCount(status.problems.length, "problem") : "";
 }
