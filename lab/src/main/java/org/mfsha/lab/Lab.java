@@ -476,8 +476,9 @@ public final class Lab implements AutoCloseable {
 
     void awaitChunkserverDisks(int count, Duration timeout) throws IOException, InterruptedException, TimeoutException {
         var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
+        Host origin = hosts(HostKind.CLIENT).stream().findFirst().orElse(hosts().getLast());
         Await.until(count + " chunkservers to report their disks", timeout, () -> {
-            ChunkserverList list = host("client1").namespace().call(() -> {
+            ChunkserverList list = origin.namespace().call(() -> {
                 try (MasterProbe probe = MasterProbe.connect(master, timeout)) {
                     return probe.chunkservers();
                 }

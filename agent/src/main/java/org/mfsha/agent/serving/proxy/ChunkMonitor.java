@@ -78,11 +78,13 @@ final class ChunkMonitor {
     private synchronized void poll() {
         long disconnections = interposer.disconnections(); // First, so that the sample covers all of them.
         boolean paused = !reviewed.equals(OptionalLong.of(disconnections));
+        boolean mustPause = false;
         List<Problem> found = new ArrayList<>();
         try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
             ChunkserverList list = known.update(master);
             ChunkProgress chunks = master.chunkProgress();
             decision = policy.decide(list, chunks, BootClock.nanos());
+            mustPause = decision != Decision.RUN && chunks.highestMissingGoal() > 1;
             endangered(list, chunks).ifPresent(found::add);
             waiting(list, chunks, paused ? decision : Decision.RUN).ifPresent(found::add);
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
