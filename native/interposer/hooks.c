@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/time.h>
 
 #define EXPORTED __attribute__((visibility("default")))
 
@@ -37,6 +38,11 @@ static struct connection *connection_of(int fd) {
 /* mfsmaster listens for metaloggers, chunkservers and clients. */
 static int missing_listeners = 3;
 
+/* mfsmaster's clock lags by CLOCK_LAG until this time, on CLOCK_BOOTTIME; see gettimeofday. */
+static int64_t lags_until;
+
+#define CLOCK_LAG (100 * MILLISECOND)
+
 EXPORTED int listen(int fd, int backlog) {
     if (active && missing_listeners > 0) {
         missing_listeners--;
@@ -51,11 +57,24 @@ EXPORTED time_t time(time_t *result) {
         missing_listeners--;
         main_loop_catch_up(); /* Receives the agent's pages, because the main loop has not run yet. */
         seconds -= LOAD(control->backdated_seconds);
+        lags_until = clock_nanos(CLOCK_BOOTTIME) + LOAD(control->backdated_seconds) * 1000 * MILLISECOND;
     }
     if (result != NULL) {
         *result = seconds;
     }
     return seconds;
+}
+
+/*
+ * Chunkservers report the end of their registration on a whole second. mfsmaster evaluates these reports on the same
+ * second, just too early, so writes would wait for another one (matocsserv.c, matocsserv_chunks_delays; 4.59.2). After
+ * a backdated start, its timers therefore fire a little later.
+ */
+EXPORTED int gettimeofday(struct timeval *result, void *zone __attribute__((unused))) {
+    int64_t lag = active && clock_nanos(CLOCK_BOOTTIME) < lags_until ? CLOCK_LAG : 0;
+    int64_t micros = (clock_nanos(CLOCK_REALTIME) - lag) / 1000;
+    *result = (struct timeval) {micros / 1000000, micros % 1000000};
+    return 0;
 }
 
 EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {

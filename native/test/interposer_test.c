@@ -456,7 +456,7 @@ static void pause_of_the_chunk_jobs_does_not_wait_for_held_replies(void) {
     CHECK(turn() == 2 && got(client, ""));
 }
 
-static void only_the_first_time_after_the_third_listen_is_backdated(void) {
+static void start_time_is_backdated_and_the_clock_lags_for_as_long(void) {
     test_time = 100 * SECOND;
     CHECK(control_attach(&agent, getpid()) == 1);
     control_backdate_start(&agent, 6);
@@ -465,6 +465,10 @@ static void only_the_first_time_after_the_third_listen_is_backdated(void) {
         CHECK(time(NULL) == (count == 3 ? 94 : 100));
         CHECK(time(NULL) == 100);
     }
+    struct timeval now;
+    CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 99 && now.tv_usec == 900000);
+    test_time += 6 * SECOND;
+    CHECK(gettimeofday(&now, NULL) == 0 && now.tv_sec == 106 && now.tv_usec == 0);
 }
 
 /* Short writes */
@@ -807,7 +811,7 @@ int main(void) {
     RUN(signal_waits_for_at_most_a_second);
     RUN(chunk_jobs_are_paused_until_the_agent_has_reviewed_the_last_disconnection);
     RUN(pause_of_the_chunk_jobs_does_not_wait_for_held_replies);
-    RUN_UNATTACHED(only_the_first_time_after_the_third_listen_is_backdated);
+    RUN_UNATTACHED(start_time_is_backdated_and_the_clock_lags_for_as_long);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);
     RUN(tiny_socket_buffer_does_not_corrupt_the_stream);

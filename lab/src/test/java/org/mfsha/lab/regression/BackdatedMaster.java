@@ -33,11 +33,17 @@ final class BackdatedMaster {
                 born = uptime();
             }
 
+            /* The interposer derives its own time and gettimeofday from this function. */
+            int clock_gettime(clockid_t clock, struct timespec *now) {
+                int result = (int) syscall(SYS_clock_gettime, clock, now);
+                now->tv_sec -= clock == CLOCK_REALTIME && uptime() - born < MOMENT ? AGE : 0;
+                return result;
+            }
             int gettimeofday(struct timeval *now, void *zone) {
                 struct timespec precise;
                 (void) zone;
-                syscall(SYS_clock_gettime, CLOCK_REALTIME, &precise);
-                now->tv_sec = precise.tv_sec - (uptime() - born < MOMENT ? AGE : 0);
+                clock_gettime(CLOCK_REALTIME, &precise);
+                now->tv_sec = precise.tv_sec;
                 now->tv_usec = precise.tv_nsec / 1000;
                 return 0;
             }

@@ -45,6 +45,7 @@ class HardeningIT {
         assertThat(findAll("(?:GLOBAL|WEAK) +\\w+ +\\d+ (\\w+)", readelf(INTERPOSER, "--dyn-syms")))
                 .containsExactlyInAnyOrder(
                         "listen",
+                        "gettimeofday",
                         "time",
                         "accept",
                         "close",

@@ -103,9 +103,7 @@ final class ChunkMonitor {
                 enableJobs.apply();
                 reviewed = OptionalLong.of(disconnections);
                 LOG.log(Level.INFO, "chunk replication is enabled");
-            } else if (!paused
-                    && decision != Decision.RUN
-                    && interposer.problem().isEmpty()) {
+            } else if (!paused && mustPause && interposer.problem().isEmpty()) {
                 interposer.resumeChunkJobs(-1); // A disk was lost without a disconnection. No count has this value.
                 enableJobs.apply();
                 reviewed = OptionalLong.empty();

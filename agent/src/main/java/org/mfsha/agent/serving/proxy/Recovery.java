@@ -75,7 +75,8 @@ public final class Recovery implements AutoCloseable {
 
     /**
      * For this long after its start, MooseFS 4 refuses writes to chunks that lack a copy, because their chunkservers
-     * may yet connect (chunks.c, chunk_univ_multi_modify). The proxy knows which ones to await, so it skips the period.
+     * may yet connect (chunks.c, chunk_univ_multi_modify). The proxy knows which ones to await, so the period is
+     * skipped if a chunkserver was lost with the previous leader.
      */
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(6);
 
@@ -171,7 +172,10 @@ public final class Recovery implements AutoCloseable {
                         virtualIp.clientEndpoint().getAddress(),
                         Host.local().addresses()));
         this.sockets = openProxy();
-        sockets.ifPresent(_ -> interposer.backdateStart(STARTUP_PERIOD));
+        if (sockets.isPresent()
+                && awaitedChunkservers.size() < predecessor.chunkservers().size()) {
+            interposer.backdateStart(STARTUP_PERIOD);
+        }
     }
 
     private static Stream<Peer> peers(String kind, List<ClientConnection> connections, Set<String> excluded) {
