@@ -256,6 +256,10 @@ class SmallSiteLabTest {
                 startWriting(local, Long.BYTES, 9);
                 String successor = cluster.awaitLeaderAbove(leader.epoch()).node();
                 lab.kill(leader.node(), new ProcessSelector.Named("mfsmount"));
+                for (Host host : lab.hosts()) {
+                    // MooseFS would reuse its idle connections after the fault, and then wait for TCP's backoff.
+                    cluster.on(host.name(), "ss", "--kill", "--tcp", "dport", "=", "9422");
+                }
                 List<Future<?>> moved = startWriting(lab.mount("client1").resolve(directory), 0, 2);
                 Thread.sleep(CHUNK_LOOP.plusSeconds(90)); // The fault outlasts the chunk locks, and a pass of the loop.
                 String during = cluster.mfsha(successor, "status").output();

@@ -2,6 +2,7 @@ package org.mfsha.agent.master.standby;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
@@ -45,7 +46,7 @@ final class ChangelogAppender {
     private void append(ChangelogEntry line) throws IOException {
         ChangelogFile.AppendResult outcome = sink.append(line);
         if (outcome instanceof ChangelogFile.AppendResult.Gap) {
-            fillGap();
+            fillGap(next -> next >= line.version());
             outcome = sink.append(line);
         }
         check(outcome, line);
@@ -77,15 +78,20 @@ final class ChangelogAppender {
         }
     }
 
-    /** Appends all entries that the second source has. */
-    void fillGap() throws IOException {
+    /**
+     * Appends entries from the second source until it has no more. A busy source that is some milliseconds away always
+     * has more, so the caller can stop earlier.
+     *
+     * @param isEnough tests the sink's next version after each batch
+     */
+    void fillGap(LongPredicate isEnough) throws IOException {
         List<ChangelogEntry> missing = source.fetch();
         while (!missing.isEmpty()) {
             for (ChangelogEntry line : missing) {
                 check(sink.append(line), line);
             }
             onGapFilled.run();
-            missing = source.fetch();
+            missing = isEnough.test(sink.nextVersion()) ? List.of() : source.fetch();
         }
     }
 

@@ -333,7 +333,7 @@ public final class ChangelogStream implements AutoCloseable {
 
     private MetaloggerClient connect() throws IOException {
         if (filler.fetchesBeforeConnect()) {
-            appender.fillGap();
+            appender.fillGap(_ -> false); // This may be the only source.
             listener.onStored(sink.nextVersion());
         }
         return callUntilClosed(() -> connector.connect(master), ChangelogStream::closeUnused);
@@ -403,7 +403,7 @@ public final class ChangelogStream implements AutoCloseable {
     }
 
     private void follow(MetaloggerClient connection) throws IOException {
-        appender.fillGap();
+        appender.fillGap(next -> filler.knownVersion() > 0 && next >= filler.knownVersion());
         connection.registerResume(sink.nextVersion());
         notifyConnected(true);
         listener.onStored(sink.nextVersion());

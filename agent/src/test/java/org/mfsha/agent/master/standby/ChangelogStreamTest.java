@@ -86,6 +86,45 @@ final class ChangelogStreamTest {
     }
 
     @Test
+    void subscribesToMfsmasterAlthoughEveryFetchReturnsANewEntry() throws Exception {
+        var sink = new RecordingSink(0) {
+            @Override
+            public ChangelogFile.AppendResult append(ChangelogEntry entry) {
+                appendNext(List.of(entry));
+                return new ChangelogFile.AppendResult.Appended();
+            }
+        };
+        var filler = new ChangelogStream.GapFiller() {
+            @Override
+            public ChangelogStream.FetchResult fetch(long version) {
+                return () -> List.of(new ChangelogEntry(version, "1|ACCESS(1)"));
+            }
+
+            @Override
+            public long knownVersion() {
+                return 5;
+            }
+        };
+        try (var master = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                var _ = ChangelogStream.start(
+                        new InetSocketAddress(master.getInetAddress(), master.getLocalPort()),
+                        MetaloggerClient::connect,
+                        sink,
+                        filler,
+                        new QuietListener(),
+                        Duration.ZERO);
+                Socket connection = master.accept()) {
+            connection.setSoTimeout(10_000);
+            ByteBuffer registration =
+                    ByteBuffer.wrap(connection.getInputStream().readNBytes(23));
+
+            assertThat(registration.getLong(15))
+                    .as("the first requested version")
+                    .isEqualTo(5);
+        }
+    }
+
+    @Test
     void closeDoesNotWaitForPendingFetchAndDiscardsLateReply() throws Exception {
         var requested = new CountDownLatch(1);
         var releaseReply = new CountDownLatch(1);
@@ -171,7 +210,7 @@ final class ChangelogStreamTest {
         }
     }
 
-    private static final class RecordingSink implements ChangelogSink {
+    private static class RecordingSink implements ChangelogSink {
         private final BlockingQueue<Long> versions = new LinkedBlockingQueue<>();
         private final long firstAppendMillis;
         private long next = 1;
