@@ -20,6 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Parallel;
@@ -47,6 +48,9 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
 
     /** A chunk file has a header that is shorter than a block, and then whole blocks (hddspacemgr.c, 4.59.2). */
     private static final int BLOCK_BYTES = 65_536;
+
+    /** The size of one write to an image. */
+    private static final int PAGE_BYTES = 4_096;
 
     /** Returns the chunks of these files. A file that has been removed meanwhile is omitted. */
     static List<StoredChunk> of(Lab lab, List<String> files) throws IOException, InterruptedException {
@@ -161,7 +165,26 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
                 readData(copy.getValue()).ifPresent(contents::add);
             }
         }
-        return contents.size() > 1 ? Optional.of("has copies with different data" + locations) : Optional.empty();
+        // A snapshot keeps the torn state of a write that was retried afterwards (docs/reference/moosefs-defects.md).
+        int unconfirmedPages = file.contains("/snapshot") ? 1 : 0;
+        return contents.size() > 1 && differingPages(contents) > unconfirmedPages
+                ? Optional.of("has copies with different data" + locations)
+                : Optional.empty();
+    }
+
+    /** Counts the pages in which the copies differ. Beyond its end, a copy has zeros. */
+    private static long differingPages(Set<ByteBuffer> copies) {
+        int length = copies.stream().mapToInt(ByteBuffer::remaining).max().orElse(0);
+        return IntStream.iterate(0, at -> at < length, at -> at + PAGE_BYTES)
+                .filter(at ->
+                        copies.stream().map(copy -> page(copy, at)).distinct().count() > 1)
+                .count();
+    }
+
+    private static ByteBuffer page(ByteBuffer copy, int offset) {
+        return offset < copy.remaining()
+                ? copy.slice(copy.position() + offset, PAGE_BYTES)
+                : ByteBuffer.allocate(PAGE_BYTES);
     }
 
     private static Optional<ByteBuffer> readData(Path file) throws IOException {

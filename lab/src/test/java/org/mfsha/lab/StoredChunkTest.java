@@ -28,6 +28,19 @@ class StoredChunkTest {
     }
 
     @Test
+    void copiesOfASnapshotMayDifferByOneWriteOnly() throws IOException {
+        Path torn = copy(8192, 2);
+        var chunk = new StoredChunk("/snapshot1/file", "name", Set.of("a", "b"), Map.of("a", copy(8192, 1), "b", torn));
+        assertThat(chunk.defect()).isEmpty();
+
+        byte[] bytes = Files.readAllBytes(torn);
+        bytes[bytes.length - 1] = 1;
+        Files.write(torn, bytes);
+
+        assertThat(chunk.defect()).isPresent();
+    }
+
+    @Test
     void reportsListedCopyThatIsNotOnTheDisk() throws IOException {
         assertThat(defect(Set.of("a", "b"), Map.of("a", copy(8192, 1)))).startsWith("has a false copy");
     }
