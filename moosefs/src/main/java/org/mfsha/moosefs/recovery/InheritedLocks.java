@@ -117,8 +117,7 @@ final class InheritedLocks {
         for (OpenWrite write : inherited.writes()) {
             long writerNanos = Math.min(
                     write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
-            Set<Long> possibleOwners =
-                    new SessionSet(sessions, session -> !write.isLocated() || inherited.isOpen(session, write.inode()));
+            Set<Long> possibleOwners = new SessionSet(sessions, session -> inherited.mayOwn(session, write));
             var lock = new Lock(write, possibleOwners, now + writerNanos, now);
             byChunk.put(write.chunkId(), lock);
             if (write.isLocated()) {

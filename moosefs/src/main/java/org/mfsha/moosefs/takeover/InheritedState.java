@@ -29,6 +29,7 @@ public final class InheritedState {
      *     did not, or is unknown
      * @param writerTimeout from the takeover until the writer has certainly stopped
      * @param lockTimeout from the takeover until the lock expires by itself
+     * @param grantedSeconds the timestamp of the entry that locked the chunk
      */
     public record OpenWrite(
             long chunkId,
@@ -38,7 +39,8 @@ public final class InheritedState {
             boolean empty,
             long previousLength,
             Duration writerTimeout,
-            Duration lockTimeout) {
+            Duration lockTimeout,
+            long grantedSeconds) {
         /** Returns whether inode and index are known. */
         public boolean isLocated() {
             return inode != 0;
@@ -85,6 +87,7 @@ public final class InheritedState {
     private final Set<Long> readers;
     private final Set<Long> readOnlySessions;
     private final long newestSession;
+    private final Map<Long, Long> absentAfter;
     private final OpenFiles openFiles;
     private final Map<Creation, Long> creations;
     private final RecentChanges changes;
@@ -113,12 +116,13 @@ public final class InheritedState {
         this.readers = this.sessions;
         this.readOnlySessions = Set.of();
         this.newestSession = Long.MAX_VALUE;
+        this.absentAfter = Map.of();
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.creations = Map.copyOf(creations);
     }
 
-    private InheritedState(InheritedState state, Set<Long> readOnly, long newestSession) {
+    private InheritedState(InheritedState state, Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
         this.sleepingWrites = state.sleepingWrites;
         this.changes = state.changes;
         this.writes = state.writes;
@@ -128,19 +132,21 @@ public final class InheritedState {
         this.readers = state.readers;
         this.readOnlySessions = Set.copyOf(readOnly);
         this.newestSession = newestSession;
+        this.absentAfter = Map.copyOf(absentAfter);
         this.recentWrites = state.recentWrites;
         this.openFiles = state.openFiles;
         this.creations = state.creations;
     }
 
     /**
-     * Returns a copy in which the given sessions are read-only. Such a session cannot own a chunk lock or have buffered
-     * data.
+     * Returns a copy with more facts about the sessions.
      *
+     * @param readOnly the read-only sessions, which cannot own a chunk lock or have buffered data
      * @param newestSession the highest id of all existing sessions; {@link Long#MAX_VALUE} if it is unknown
+     * @param absentAfter for each disconnected session, the timestamp after which it has caused no entry
      */
-    public InheritedState withReadOnlySessions(Set<Long> readOnly, long newestSession) {
-        return new InheritedState(this, readOnly, newestSession);
+    public InheritedState withSessionDetails(Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
+        return new InheritedState(this, readOnly, newestSession, absentAfter);
     }
 
     /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */
@@ -199,6 +205,13 @@ public final class InheritedState {
     /** Returns whether the session is one of the file's {@link #openers}. */
     public boolean isOpen(long session, long inode) {
         return sessions.contains(session) && openFiles.isOpen(session, inode);
+    }
+
+    /** Returns whether one of the {@link #sessions} may hold the lock of this write. */
+    public boolean mayOwn(long session, OpenWrite write) {
+        return !write.isLocated()
+                || (isOpen(session, write.inode())
+                        && write.grantedSeconds() <= absentAfter.getOrDefault(session, Long.MAX_VALUE));
     }
 
     /** Returns the chunks that were written in the last few seconds or are still being written, oldest first. */

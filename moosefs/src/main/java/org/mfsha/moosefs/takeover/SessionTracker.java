@@ -51,8 +51,10 @@ final class SessionTracker implements Tracker {
      * A tracked session, with its export and the state of its connection.
      *
      * @param disconnectedAt the time of the last disconnection in seconds since 1970, or {@link #CONNECTED}
+     * @param changedBy the highest timestamp up to the session's last entry. It is later than that entry's own if the
+     *     clock has been set back.
      */
-    private record Session(Export export, long disconnectedAt) {}
+    private record Session(Export export, long disconnectedAt, long changedBy) {}
 
     /** The directory that a session has mounted, and whether it is read-only. */
     private record Export(long root, boolean readOnly) {
@@ -68,6 +70,7 @@ final class SessionTracker implements Tracker {
 
     private Set<Long> listedAsDisconnected = Set.of();
     private long listedAtSeconds;
+    private long highestSeconds;
     private boolean complete = true;
     private volatile boolean overflowed;
 
@@ -96,6 +99,7 @@ final class SessionTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
+        highestSeconds = Math.max(highestSeconds, entry.timestampSeconds());
         switch (entry.operation().onSessions()) {
             case ADD -> put(entry.numericResult(), export(entry, 1), CONNECTED);
             case CHANGE -> put(entry.number(0), export(entry, 2), CONNECTED);
@@ -105,13 +109,14 @@ final class SessionTracker implements Tracker {
             case NONE, SKIP_ID -> {}
         }
         if (!logsReconnections && entry.operation().onOpenFiles() == OnOpenFiles.OPEN) {
-            sessions.computeIfPresent(entry.number(0), (_, session) -> new Session(session.export, CONNECTED));
+            sessions.computeIfPresent(
+                    entry.number(0), (_, session) -> new Session(session.export, CONNECTED, highestSeconds));
         }
     }
 
     private void put(long session, Export export, long disconnectedAt) {
         if (sessions.size() < MAX_SESSIONS || sessions.containsKey(session)) {
-            sessions.put(session, new Session(export, disconnectedAt));
+            sessions.put(session, new Session(export, disconnectedAt, highestSeconds));
         } else {
             complete = false;
             overflowed = true;
@@ -200,6 +205,16 @@ final class SessionTracker implements Tracker {
         return session != null && session.disconnectedAt != CONNECTED && confirmed
                 ? OptionalLong.of(session.disconnectedAt)
                 : OptionalLong.empty();
+    }
+
+    /**
+     * Returns the sessions that have certainly not reconnected, each with a timestamp. Such a session has caused no
+     * entry with a later timestamp. The result is empty with MooseFS 3.
+     */
+    Map<Long, Long> absentAfter() {
+        return sessions.entrySet().stream()
+                .filter(session -> logsReconnections && session.getValue().disconnectedAt != CONNECTED)
+                .collect(Collectors.toMap(Map.Entry::getKey, session -> session.getValue().changedBy));
     }
 
     /**

@@ -363,8 +363,9 @@ public final class TakeoverEntries implements AutoCloseable {
     }
 
     private OpenWrite openWrite(ChunkLock lock, long nowSeconds) {
+        long grantedSeconds = lock.lockedUntilSeconds() - ChunkLockTracker.LOCK_SECONDS;
         // The age is measured on the previous master's clock, which may differ from this host's.
-        long ageSeconds = Math.max(0, lastSeconds - (lock.lockedUntilSeconds() - ChunkLockTracker.LOCK_SECONDS));
+        long ageSeconds = Math.max(0, lastSeconds - grantedSeconds);
         return new OpenWrite(
                 lock.chunkId(),
                 lock.cause() == ChunkLock.Cause.UNKNOWN ? 0 : lock.inode(),
@@ -373,7 +374,8 @@ public final class TakeoverEntries implements AutoCloseable {
                 resolution.emptyChunks().contains(lock.chunkId()),
                 locks.previousLength(lock),
                 Duration.ofSeconds(Math.max(0, InheritedState.MAX_WRITE_SECONDS - ageSeconds)),
-                Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)));
+                Duration.ofSeconds(Math.min(ChunkLockTracker.LOCK_SECONDS, lock.lockedUntilSeconds() - nowSeconds)),
+                grantedSeconds);
     }
 
     private InheritedState inherited(List<OpenWrite> writes, long nowSeconds) {
@@ -395,6 +397,6 @@ public final class TakeoverEntries implements AutoCloseable {
                         creations.inodes(sessions),
                         changes.changes(sessions),
                         locks.sleepingWrites(lastSeconds))
-                .withReadOnlySessions(sessions.readOnly(), sessions.newest());
+                .withSessionDetails(sessions.readOnly(), sessions.newest(), sessions.absentAfter());
     }
 }

@@ -94,7 +94,8 @@ final class DepartedSessionsTest {
                 false,
                 0,
                 Duration.ofSeconds(81).minus(age),
-                Duration.ofMinutes(2).minus(age)));
+                Duration.ofMinutes(2).minus(age),
+                0));
         Mount appender = scenario.reconnect(2);
         appender.clientSends(write(1, FILE));
         scenario.advance(1_000);

@@ -51,7 +51,7 @@ class ProxyMemoryTest {
         Duration timeout = Duration.ofMinutes(1);
         List<Long> ids = LongStream.rangeClosed(1, count).boxed().toList();
         List<OpenWrite> writes = ids.stream()
-                .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout))
+                .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout, 0))
                 .toList();
         var inherited = new InheritedState(
                 writes, List.of(), Set.copyOf(ids), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());

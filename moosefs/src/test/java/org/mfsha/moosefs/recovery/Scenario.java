@@ -57,7 +57,7 @@ final class Scenario {
     }
 
     static OpenWrite openWrite(long chunk, long inode, boolean shared) {
-        return new OpenWrite(chunk, inode, 0, shared, false, 0, Duration.ofSeconds(81), Duration.ofMinutes(2));
+        return new OpenWrite(chunk, inode, 0, shared, false, 0, Duration.ofSeconds(81), Duration.ofMinutes(2), 0);
     }
 
     private static Registration.Progress progress(boolean spaceKnown, boolean finished) {

@@ -52,7 +52,7 @@ final class UncreatedChunkTest {
     private void inherit(int chunks, boolean empty, boolean changelogComplete, Set<Long> openers) {
         List<OpenWrite> writes = LongStream.range(0, chunks)
                 .mapToObj(index ->
-                        new OpenWrite(CHUNK + index, FILE, index, false, empty, 0, Duration.ZERO, Duration.ZERO))
+                        new OpenWrite(CHUNK + index, FILE, index, false, empty, 0, Duration.ZERO, Duration.ZERO, 0))
                 .toList();
         var recent = List.of(new RecentWrite(CHUNK, FILE, 0));
         scenario = new Scenario(

@@ -34,7 +34,7 @@ final class UntrustedClientsTest {
     private static Scenario withBothOpeners(OpenWrite... writes) {
         return new Scenario(
                 Scenario.inherited(Map.of((long) FILE, Set.of(WRITER, READER)), Map.of(), writes)
-                        .withReadOnlySessions(Set.of(READER), READER),
+                        .withSessionDetails(Set.of(READER), READER, Map.of()),
                 true,
                 Duration.ofMillis(600));
     }
@@ -57,8 +57,8 @@ final class UntrustedClientsTest {
                 new RecentChanges(Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L));
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
-        var scenario =
-                new Scenario(inherited.withReadOnlySessions(Set.of(READER), READER), true, Duration.ofMillis(600));
+        var scenario = new Scenario(
+                inherited.withSessionDetails(Set.of(READER), READER, Map.of()), true, Duration.ofMillis(600));
         scenario.reconnect(READER).assertForwarded(ClientPackets.create(1, "file"));
         Mount writer = scenario.reconnect(WRITER);
 
@@ -123,7 +123,7 @@ final class UntrustedClientsTest {
         Set<Long> readers =
                 LongStream.rangeClosed(1, Sessions.MAX_SESSIONS).boxed().collect(Collectors.toSet());
         var scenario = new Scenario(
-                Scenario.inherited(Map.of(), Map.of()).withReadOnlySessions(readers, Sessions.MAX_SESSIONS),
+                Scenario.inherited(Map.of(), Map.of()).withSessionDetails(readers, Sessions.MAX_SESSIONS, Map.of()),
                 true,
                 Duration.ofMillis(600));
         scenario.registration(FINISHED);

@@ -204,7 +204,40 @@ class TakeoverEntriesTest {
         assertThat(plan.entries()).extracting(ChangelogEntry::text).containsExactly("1000|UNLOCK(78)");
         assertThat(plan.inherited().writes())
                 .containsExactly(
-                        new OpenWrite(77, 5, 3, false, false, 0, Duration.ofSeconds(71), Duration.ofSeconds(105)));
+                        new OpenWrite(77, 5, 3, false, false, 0, Duration.ofSeconds(71), Duration.ofSeconds(105), 985));
+    }
+
+    /** A lock that a snapshot shares would otherwise wait for the absent mount for 81 s. */
+    @Test
+    void sessionThatDisconnectedBeforeTheGrantCannotOwnTheLock() throws Exception {
+        InheritedState inherited = planWithProxy(plannerAfter(
+                        Map.of(
+                                "SESS 1.6",
+                                TestMetadataFiles.sessions(1, 2, 3, 4),
+                                "OPEN 1.0",
+                                TestMetadataFiles.openFiles(1, 5, 2, 5, 3, 5, 4, 5)),
+                        "950|SESDISCONNECTED(1)",
+                        "950|SESCONNECTED(2)",
+                        "950|SESCONNECTED(3)",
+                        "950|SESCONNECTED(4)",
+                        "985|WRITE(5,3,1,1):77",
+                        "985|SESDISCONNECTED(3)",
+                        "900|SESDISCONNECTED(4)")) // The clock has been set back.
+                .inherited();
+
+        assertThat(inherited.sessions())
+                .filteredOn(
+                        session -> inherited.mayOwn(session, inherited.writes().getFirst()))
+                .containsExactlyInAnyOrder(2L, 3L, 4L);
+    }
+
+    @Test
+    void disconnectedSessionMayOwnALaterLockWithMooseFs3() throws Exception {
+        InheritedState inherited = planWithProxy(plannerAfter(
+                        sessions(1), "940|ACQUIRE(1,5)", "950|SESDISCONNECTED(1)", "985|WRITE(5,3,1,1):77"))
+                .inherited();
+
+        assertThat(inherited.mayOwn(1, inherited.writes().getFirst())).isTrue();
     }
 
     @Test
@@ -284,7 +317,7 @@ class TakeoverEntriesTest {
                         .inherited()
                         .writes())
                 .containsExactly(
-                        new OpenWrite(77, 5, 3, true, false, 0, Duration.ofSeconds(80), Duration.ofSeconds(115)));
+                        new OpenWrite(77, 5, 3, true, false, 0, Duration.ofSeconds(80), Duration.ofSeconds(115), 995));
     }
 
     @Test
