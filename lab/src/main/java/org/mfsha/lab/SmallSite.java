@@ -24,12 +24,15 @@ public record SmallSite(
     private static final List<Integer> RANDOM_DELAYS_MILLIS = List.of(0, 0, 1, 10);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    /** Returns the site that a seed selects. */
-    public static SmallSite random(Layout layout, long seed) {
+    /**
+     * Returns the site that a seed selects. With MooseFS 3, it has one chunkserver per host, because one power failure
+     * could otherwise damage all copies of a new chunk (docs/reference/moosefs-defects.md).
+     */
+    public static SmallSite random(Layout layout, long seed) throws IOException, InterruptedException {
         var random = new SplittableRandom(seed);
         return new SmallSite(
                 random.nextInt(2, layout.candidates() + 1),
-                random.nextBoolean() ? 1 : 3,
+                random.nextBoolean() || MooseFs.selected().version().major() < 4 ? 1 : 3,
                 random.nextBoolean(),
                 random.nextBoolean(),
                 RANDOM_DELAYS_MILLIS.get(random.nextInt(RANDOM_DELAYS_MILLIS.size())));
