@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -16,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.PrivateNodeNetwork;
@@ -110,6 +113,7 @@ final class ChaosRun implements AutoCloseable {
 
     private RoundResult run(Round round, int number) throws IOException, InterruptedException, TimeoutException {
         Topology topology = awaitSteadyState();
+        Instant startedAt = Instant.now();
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
         StringJoiner description = new StringJoiner("; next, ");
         List<String> kinds =
@@ -154,7 +158,9 @@ final class ChaosRun implements AutoCloseable {
                     lab.spec().bare()
                             ? InvariantChecker.dataViolations(observation)
                             : InvariantChecker.violations(
-                                    observation, replayMillis + coldStartMillis + keepalivedMillis + isolationMillis));
+                                    observation,
+                                    replayMillis + coldStartMillis + keepalivedMillis + isolationMillis,
+                                    hasSharedLock(startedAt)));
             takeovers += observation.leaderHistory().takeovers().size();
             if (!observation.refusals().isEmpty()) {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
@@ -187,6 +193,12 @@ final class ChaosRun implements AutoCloseable {
                     List.of(),
                     List.of(violation));
         }
+    }
+
+    private boolean hasSharedLock(Instant since) throws IOException {
+        List<Host> metaloggers = lab.hosts(HostKind.METALOGGER);
+        return !metaloggers.isEmpty()
+                && OrphanedLocks.hasSharedLock(metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1);
     }
 
     private String describe(List<PlannedFault> faults, Topology topology) throws IOException {

@@ -16,6 +16,7 @@ import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
+import org.mfsha.moosefs.takeover.InheritedState;
 
 /** Checks the observations of a round against mfsha's guarantees and returns the violations. */
 final class InvariantChecker {
@@ -115,8 +116,9 @@ final class InvariantChecker {
      * candidates, because faults freeze or isolate their hosts.
      *
      * @param replayMillis the time that an mfsmaster starting from disk needs to replay earlier bulk operations
+     * @param hasSharedLock see {@link OrphanedLocks#hasSharedLock}
      */
-    static List<Violation> violations(Observation observation, long replayMillis) {
+    static List<Violation> violations(Observation observation, long replayMillis, boolean hasSharedLock) {
         List<Violation> violations = dataViolations(observation);
         checkSingleMaster(observation, violations);
         boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
@@ -143,6 +145,9 @@ final class InvariantChecker {
                 checkBound(subject, millis * 1_000_000, metadataMillis, violations);
             } else if (job.equals(Workload.UNRELATED + MovingService.NAME)) {
                 checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
+            } else if (hasSharedLock && WRITING_JOBS.contains(job)) {
+                checkBound(
+                        subject, millis * 1_000_000, dataMillis + InheritedState.MAX_WRITE_SECONDS * 1_000, violations);
             } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
                 checkBound(subject, millis * 1_000_000, dataMillis, violations);
             } else if (WRITING_JOBS.contains(job)

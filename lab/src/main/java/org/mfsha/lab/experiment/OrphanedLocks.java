@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.moosefs.takeover.InheritedState;
 
 /**
  * Finds orphaned chunk locks in a changelog. {@code WRITE} locks a chunk or renews its lock, and {@code UNLOCK} and
@@ -25,7 +27,8 @@ final class OrphanedLocks {
 
     private static final Pattern ENTRY = Pattern.compile("(?<version>\\d+): (?<time>\\d+)\\|"
             + "(?:WRITE\\((?<inode>\\d+),[\\d,]+\\):(?<locked>\\d+)"
-            + "|(?:UNLOCK\\(|ROLLBACK\\([\\d,]+,)(?<released>\\d+)\\))");
+            + "|(?:UNLOCK\\(|ROLLBACK\\([\\d,]+,)(?<released>\\d+)\\)"
+            + "|(?<snapshot>SNAPSHOT\\([1-9]\\d*,\\d+,[^,]*,0,.*)|SESDISCONNECTED.*)");
 
     private OrphanedLocks() {}
 
@@ -36,6 +39,49 @@ final class OrphanedLocks {
      * @param sinceEpochSeconds locks that were taken earlier are ignored
      */
     static Set<Long> inodes(Path directory, long sinceEpochSeconds) throws IOException {
+        Map<Long, Long> lockTimes = new HashMap<>();
+        Set<Long> inodes = new HashSet<>();
+        for (Matcher entry : entries(directory, sinceEpochSeconds)) {
+            if (entry.group("released") != null) {
+                lockTimes.remove(number(entry, "released"));
+            } else if (entry.group("locked") != null) {
+                Long previous = lockTimes.put(number(entry, "locked"), number(entry, "time"));
+                if (previous != null && number(entry, "time") - previous >= LOCK_SECONDS) {
+                    inodes.add(number(entry, "inode"));
+                }
+            }
+        }
+        return inodes;
+    }
+
+    /**
+     * Returns whether a lock was held during a snapshot, then during a takeover, and until the recovery proxy stopped
+     * waiting for its owner. The parameters are those of {@link #inodes}.
+     */
+    static boolean hasSharedLock(Path directory, long sinceEpochSeconds) throws IOException {
+        Map<Long, Matcher> locks = new HashMap<>();
+        long snapshot = 0;
+        long snapshotBeforeTakeover = 0;
+        for (Matcher entry : entries(directory, sinceEpochSeconds)) {
+            if (entry.group("locked") != null) {
+                locks.put(number(entry, "locked"), entry);
+            } else if (entry.group("released") != null) {
+                Matcher lock = locks.remove(number(entry, "released"));
+                if (lock != null
+                        && number(lock, "version") < snapshotBeforeTakeover
+                        && number(entry, "time") - number(lock, "time") >= InheritedState.MAX_WRITE_SECONDS) {
+                    return true;
+                }
+            } else if (entry.group("snapshot") != null) {
+                snapshot = number(entry, "version");
+            } else {
+                snapshotBeforeTakeover = snapshot; // A takeover disconnects the sessions.
+            }
+        }
+        return false;
+    }
+
+    private static Collection<Matcher> entries(Path directory, long sinceEpochSeconds) throws IOException {
         SortedMap<Long, Matcher> entries = new TreeMap<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "changelog_ml.*.mfs")) {
             for (Path file : files) {
@@ -46,19 +92,7 @@ final class OrphanedLocks {
                 }
             }
         }
-        Map<Long, Long> lockTimes = new HashMap<>();
-        Set<Long> inodes = new HashSet<>();
-        for (Matcher entry : entries.values()) {
-            if (entry.group("released") != null) {
-                lockTimes.remove(number(entry, "released"));
-            } else {
-                Long previous = lockTimes.put(number(entry, "locked"), number(entry, "time"));
-                if (previous != null && number(entry, "time") - previous >= LOCK_SECONDS) {
-                    inodes.add(number(entry, "inode"));
-                }
-            }
-        }
-        return inodes;
+        return entries.values();
     }
 
     private static long number(Matcher entry, String group) {

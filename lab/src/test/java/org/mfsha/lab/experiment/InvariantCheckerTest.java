@@ -274,7 +274,7 @@ class InvariantCheckerTest {
         Observation powerCut = scenario.observe(FaultKind.POWER_CUT);
         scenario.stallNanos = (OutageBounds.metadataMillis(powerCut.faults(), true, 0) + 1) * MILLI;
         assertThat(violations(FaultKind.POWER_CUT)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
-        assertThat(InvariantChecker.violations(scenario.observe(FaultKind.POWER_CUT), replayMillis))
+        assertThat(InvariantChecker.violations(scenario.observe(FaultKind.POWER_CUT), replayMillis, false))
                 .isEmpty();
     }
 
@@ -407,7 +407,7 @@ class InvariantCheckerTest {
     }
 
     private List<Rule> violations(FaultKind kind) {
-        return InvariantChecker.violations(scenario.observe(kind), 0).stream()
+        return InvariantChecker.violations(scenario.observe(kind), 0, false).stream()
                 .map(Violation::rule)
                 .toList();
     }

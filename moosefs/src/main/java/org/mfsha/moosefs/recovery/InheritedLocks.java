@@ -387,6 +387,7 @@ final class InheritedLocks {
         return byChunk.values().stream()
                 .map(lock -> "one of sessions " + lock.possibleOwners + " to end its write to chunk "
                         + lock.write.chunkId() + " of inode " + lock.write.inode()
+                        + (lock.shared ? " (possibly shared with a snapshot)" : "")
                         + (mayBeStalled(now) && now - lock.writerGoneAt >= 0
                                 ? ", which may be stalled on an absent chunkserver"
                                 : ""));
