@@ -51,6 +51,13 @@ public final class HostFaults {
                 .getLong(RUNNING_OFFSET);
     }
 
+    /** Records that the delayed deletions have ended, because the host has lost power. */
+    static void forgetDeletions(Host host) throws IOException {
+        if (Files.exists(file(host))) {
+            write(host, RUNNING_OFFSET, 0);
+        }
+    }
+
     /** Shifts the host's wall clock forwards or backwards by whole seconds; zero removes the fault. */
     public static void shiftClock(Host host, Duration offset) throws IOException {
         write(host, CLOCK_OFFSET, offset.toSeconds());

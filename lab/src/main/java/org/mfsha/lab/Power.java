@@ -54,6 +54,7 @@ final class Power {
         }
         for (Host host : hosts) {
             host.namespace().killAll();
+            HostFaults.forgetDeletions(host);
             network.resetRuntimeState(host);
             Files.deleteIfExists(bootId(host));
         }

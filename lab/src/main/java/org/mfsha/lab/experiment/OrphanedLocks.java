@@ -83,7 +83,8 @@ final class OrphanedLocks {
 
     private static Collection<Matcher> entries(Path directory, long sinceEpochSeconds) throws IOException {
         SortedMap<Long, Matcher> entries = new TreeMap<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "changelog_ml.*.mfs")) {
+        // After a gap, the metalogger of MooseFS 3 has the earlier entries only in its downloads, changelog_ml_back.
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "changelog_ml*.mfs")) {
             for (Path file : files) {
                 try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
                     lines.map(ENTRY::matcher)
