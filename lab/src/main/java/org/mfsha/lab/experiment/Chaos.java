@@ -104,7 +104,7 @@ public final class Chaos extends Experiment {
         Optional<SmallSite> site =
                 layout.isSmall() ? Optional.of(SmallSite.random(layout, effectiveSeed)) : Optional.empty();
         Schedule general = Schedule.generate(effectiveSeed, (int) Math.ceil(minutes * ROUNDS_PER_MINUTE), kinds);
-        Schedule schedule = layout.isSmall() ? general.withRoundsForSmallSite(kinds) : general;
+        Schedule schedule = layout.isSmall() ? general.withRoundsForSmallSite(layout, kinds) : general;
         Files.createDirectories(output());
         Files.write(
                 output().resolve("schedule.txt"),

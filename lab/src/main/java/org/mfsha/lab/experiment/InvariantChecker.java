@@ -149,7 +149,9 @@ final class InvariantChecker {
                 checkBound(
                         subject, millis * 1_000_000, dataMillis + InheritedState.MAX_WRITE_SECONDS * 1_000, violations);
             } else if (hitsNodeWithChunkserver && WRITING_JOBS.contains(job)) {
-                checkBound(subject, millis * 1_000_000, dataMillis, violations);
+                // Only the appends have chunks with several writers.
+                long wakeUpMillis = job.startsWith("appends") ? OutageBounds.MISSED_WAKE_UP_MILLIS : 0;
+                checkBound(subject, millis * 1_000_000, dataMillis + wakeUpMillis, violations);
             } else if (WRITING_JOBS.contains(job)
                     && observation.faults().stream().noneMatch(OutageBounds::mayOrphanChunkLock)) {
                 checkBound(subject, millis * 1_000_000, dataMillis + OutageBounds.MISSED_WAKE_UP_MILLIS, violations);

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import org.mfsha.lab.Layout;
 
 /**
  * The faults of a chaos run, generated from a seed before the run starts. Kinds are drawn without replacement, so each
@@ -80,25 +81,31 @@ record Schedule(long seed, List<Round> rounds) {
      *
      * @param kinds the only kinds that the additional rounds may use
      */
-    Schedule withRoundsForSmallSite(Collection<FaultKind> kinds) {
+    Schedule withRoundsForSmallSite(Layout layout, Collection<FaultKind> kinds) {
         SplittableRandom random = new SplittableRandom(~seed);
         List<Round> all = new ArrayList<>();
         for (int i = 0; i < rounds.size(); i++) {
             if (i % 6 == 2 && kinds.contains(FaultKind.QUORUM_LOST)) {
                 all.add(new Round(List.of(planFault(FaultKind.QUORUM_LOST, 0, random)), 0, false));
             } else if (i % 2 == 0) {
-                restartsInTurn(kinds, random).ifPresent(all::add);
+                restartsInTurn(layout, kinds, random).ifPresent(all::add);
             }
             all.add(rounds.get(i));
         }
         return new Schedule(seed, all);
     }
 
-    /** The second fault is always the leader's, which is then another host than the one that has just returned. */
-    private static Optional<Round> restartsInTurn(Collection<FaultKind> kinds, SplittableRandom random) {
+    /**
+     * The second fault is always the leader's, which is then another host than the one that has just returned. In a
+     * pair it is a reboot, because MooseFS damages a chunk whose only current copy loses power during a write
+     * (docs/reference/moosefs-defects.md).
+     */
+    private static Optional<Round> restartsInTurn(Layout layout, Collection<FaultKind> kinds, SplittableRandom random) {
         List<FaultKind> first = RESTARTS.stream().filter(kinds::contains).toList();
-        List<FaultKind> second =
-                first.stream().filter(kind -> kind.role == Topology.Role.LEADER).toList();
+        List<FaultKind> second = first.stream()
+                .filter(kind -> kind.role == Topology.Role.LEADER)
+                .filter(kind -> layout != Layout.PAIR || kind == FaultKind.HOST_REBOOTED)
+                .toList();
         if (second.isEmpty()) {
             return Optional.empty();
         }

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.mfsha.lab.Layout;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Schedule.Round;
 import org.mfsha.lab.experiment.Topology.Role;
@@ -69,8 +70,9 @@ class ScheduleTest {
 
     @Test
     void smallSiteRestartsHostsInTurnAndLosesQuorumWithinFirstRounds() {
-        List<Round> rounds =
-                Schedule.generate(7, 3, ALL).withRoundsForSmallSite(ALL).rounds();
+        List<Round> rounds = Schedule.generate(7, 3, ALL)
+                .withRoundsForSmallSite(Layout.TRIO, ALL)
+                .rounds();
 
         assertThat(rounds.getFirst().groups()).hasSize(2);
         assertThat(rounds.getFirst().faults().getLast().kind().killsHost(Role.LEADER))
@@ -83,7 +85,7 @@ class ScheduleTest {
         List<FaultKind> kinds = List.of(FaultKind.STANDBY_LOST);
         Schedule schedule = Schedule.generate(7, 20, kinds);
 
-        assertThat(schedule.withRoundsForSmallSite(kinds)).isEqualTo(schedule);
+        assertThat(schedule.withRoundsForSmallSite(Layout.TRIO, kinds)).isEqualTo(schedule);
     }
 
     @Test
