@@ -29,7 +29,7 @@ final class ChunkJobPolicyTest {
                 0,
                 0,
                 0,
-                missingGoal * list.unusable().size(),
+                (long) missingGoal * list.unusable().size(),
                 servers.contains("r"),
                 servers.contains("d"),
                 missingGoal,
