@@ -24,7 +24,7 @@ final class LostReplies {
     private static final long MAX_HOLD = Duration.ofSeconds(34).toNanos();
 
     /** After this time, the chunk locks have expired by themselves (LOCKTIMEOUT in chunks.c). */
-    private static final long LOCK_TIMEOUT = Duration.ofSeconds(120).toNanos();
+    private static final long LOCK_TIMEOUT = Duration.ofMinutes(2).toNanos();
 
     private OptionalLong lostAt = OptionalLong.empty();
 
