@@ -182,8 +182,9 @@ def site(data):
     cells = data.of_kind("site")
     if not cells:
         return "Not measured.\n"
-    if len({cell.environment for cell in cells}) > 1:
-        raise ValueError("the site cells come from different machines or MooseFS versions")
+    # Only the columns with the same faults are compared with each other.
+    if any(a.environment != b.environment and a.parameters.get("faults") == b.parameters.get("faults") for a in cells for b in cells):
+        raise ValueError("the compared site cells come from different machines or MooseFS versions")
     faults = {column: [] for column in SITE_COLUMNS}
     for cell in cells:
         for rounds in cell.values("rounds"):
