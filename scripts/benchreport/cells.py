@@ -20,7 +20,7 @@ LOAD = {"operation": {"read", "change", "mixed"}, "connections": int, "plain": T
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
 PROGRAMS = {"extract": int, "read": int, "remove": int}
-LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": [str]}
+LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": list}
 RESULTS = {
     "large": {"plain": LARGE, "mfsha": LARGE},
     "limit": LARGE,
