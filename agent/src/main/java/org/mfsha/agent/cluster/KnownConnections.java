@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
 import org.mfsha.linux.BootClock;
@@ -23,7 +22,6 @@ public final class KnownConnections {
     private long epoch;
     private long serial;
     private List<ClientConnection> current = List.of();
-    private Map<Integer, List<ClientConnection>> byPort = Map.of();
     private OptionalLong lastServedNanos = OptionalLong.empty();
 
     /**
@@ -34,19 +32,12 @@ public final class KnownConnections {
         if (!advanceTo(message.epoch(), message.serial())) {
             return;
         }
-        boolean isNew = parts.put(message.part(), message.connections()) == null;
+        parts.put(message.part(), message.connections());
         if (parts.size() == message.parts()) {
-            update(isNew ? parts.values().stream().flatMap(List::stream).toList() : current, message.stall());
+            current = parts.values().stream().flatMap(List::stream).toList();
+            lastServedNanos =
+                    OptionalLong.of(BootClock.nanos() - message.stall().toNanos());
         }
-    }
-
-    private void update(List<ClientConnection> connections, Duration stall) {
-        if (!connections.equals(current)) {
-            current = List.copyOf(connections);
-            byPort = current.stream()
-                    .collect(Collectors.groupingBy(ClientConnection::port, Collectors.toUnmodifiableList()));
-        }
-        lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
     }
 
     /** Starts collecting the given list if it is newer than the current one. Returns false if it is older. */
@@ -66,7 +57,8 @@ public final class KnownConnections {
      */
     public synchronized void replace(long leaderEpoch, List<ClientConnection> connections, Duration stall) {
         advanceTo(leaderEpoch + 1, 0);
-        update(connections, stall);
+        current = List.copyOf(connections);
+        lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
     }
 
     /** Returns the most recent complete list. */
@@ -75,8 +67,8 @@ public final class KnownConnections {
     }
 
     /** Returns those of {@link #all} that are connected to one of mfsmaster's ports. */
-    public synchronized List<ClientConnection> to(int port) {
-        return byPort.getOrDefault(port, List.of());
+    public List<ClientConnection> to(int port) {
+        return all().stream().filter(connection -> connection.port() == port).toList();
     }
 
     /**
@@ -94,7 +86,7 @@ public final class KnownConnections {
      *
      * @param epoch the sender's epoch, which orders its lists after those of all earlier leaders, including the same
      *     node before a restart
-     * @param count the sequence number of the list within the epoch; it starts at 1, and increases with each change
+     * @param count the sequence number of the list within the epoch; increasing, and starting at 1
      * @param stall see {@link Connections#stall}
      */
     public static List<Connections> toMessages(

@@ -465,7 +465,7 @@ final class Candidate implements LocalNode {
         @Override
         public boolean hasClients() {
             try {
-                return virtualIp.recentlyEstablished().stream()
+                return virtualIp.established().stream()
                         .anyMatch(connection ->
                                 !Host.local().hasAddress(connection.client().getAddress()));
             } catch (IOException e) {

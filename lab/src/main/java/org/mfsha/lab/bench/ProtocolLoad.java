@@ -57,16 +57,12 @@ final class ProtocolLoad implements AutoCloseable {
     private final List<Connection> idle = new ArrayList<>();
     private final FutureTask<Void> keepAlives = new FutureTask<>(this::sendKeepAlives);
 
-    private final boolean countsChanges;
-
-    private ProtocolLoad(boolean countsChanges) throws IOException {
-        this.countsChanges = countsChanges;
-    }
+    private ProtocolLoad() throws IOException {}
 
     /** Opens connections, each with its own session, from the host {@code client1} to the virtual IP. */
     static ProtocolLoad connect(Lab lab, OverheadTrial.Load counts) throws IOException, InterruptedException {
         var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
-        var load = new ProtocolLoad(!counts.equals(OverheadTrial.READER_BESIDE_WRITER));
+        var load = new ProtocolLoad();
         try {
             return lab.host("client1").namespace().call(() -> load.open(master, counts));
         } catch (IOException failure) {
@@ -135,7 +131,7 @@ final class ProtocolLoad implements AutoCloseable {
             for (SelectionKey key : selector.selectedKeys()) {
                 var connection = (Connection) key.attachment();
                 if (connection.receiveReply()) {
-                    replies += countsChanges || connection.operation == Operation.READ ? 1 : 0;
+                    replies++;
                     if (overdueNanos < 0) {
                         connection.sendNext();
                     } else {

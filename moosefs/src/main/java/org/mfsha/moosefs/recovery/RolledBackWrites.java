@@ -38,8 +38,7 @@ final class RolledBackWrites {
 
     void add(RolledBack rolledBack) {
         ChunkOperation operation = rolledBack.operation();
-        var write = new Write(
-                rolledBack, new HashSet<>(inherited.openers(operation.inode()).toList()));
+        var write = new Write(rolledBack, new HashSet<>(inherited.openers(operation.inode())));
         byChunk.put(operation.chunk(), write);
         bySlot.put(new Slot(operation.inode(), operation.index()), write);
     }
@@ -87,7 +86,7 @@ final class RolledBackWrites {
         }
         return byChunk.values().stream()
                 .filter(write -> write.rolledBack.mayExist() && !write.possibleWriters.isEmpty())
-                .map(write -> SessionSet.describe(write.possibleWriters) + " to end its write to "
+                .map(write -> "one of sessions " + write.possibleWriters + " to end its write to "
                         + write.rolledBack.operation().describe() + ", which was rolled back");
     }
 }

@@ -225,7 +225,10 @@ class TakeoverEntriesTest {
                         "900|SESDISCONNECTED(4)")) // The clock has been set back.
                 .inherited();
 
-        assertThat(inherited.possibleOwners(inherited.writes().getFirst())).containsExactlyInAnyOrder(2L, 3L, 4L);
+        assertThat(inherited.sessions())
+                .filteredOn(
+                        session -> inherited.mayOwn(session, inherited.writes().getFirst()))
+                .containsExactlyInAnyOrder(2L, 3L, 4L);
     }
 
     @Test
@@ -234,7 +237,7 @@ class TakeoverEntriesTest {
                         sessions(1), "940|ACQUIRE(1,5)", "950|SESDISCONNECTED(1)", "985|WRITE(5,3,1,1):77"))
                 .inherited();
 
-        assertThat(inherited.possibleOwners(inherited.writes().getFirst())).containsExactly(1L);
+        assertThat(inherited.mayOwn(1, inherited.writes().getFirst())).isTrue();
     }
 
     @Test
