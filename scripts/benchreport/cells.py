@@ -9,7 +9,7 @@ RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site", "fault", "applications",
+        "site", "fault", "applications", "large", "limit", "delayed-overhead",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -20,7 +20,11 @@ LOAD = {"operation": {"read", "change", "mixed"}, "connections": int, "plain": T
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
 PROGRAMS = {"extract": int, "read": int, "remove": int}
+LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": list}
 RESULTS = {
+    "large": {"plain": LARGE, "mfsha": LARGE},
+    "limit": LARGE,
+    "delayed-overhead": {"loads": [LOAD]},
     "stall": STALL,
     "converged": STALL,
     "registration": {"paced": {"registered_ms": int}, "unpaced": {"registered_ms": int}},
@@ -36,7 +40,7 @@ RESULTS = {
 }
 PARAMETERS = {
     "stall": {"tool": str, "fault": str, "files": int, "chunkservers": int, "mounts": int},
-    "sizes": {"files": int}, "retry-errors": {"jobs": int},
+    "sizes": {"files": int}, "retry-errors": {"jobs": int}, "large": {"mounts": int},
     "site": {"system": {"mfsha", "plain"}}, "fault": {"system": {"mfsha"}},
 }
 DEMO_EXCERPT = re.compile(r"^(Creating a cluster.*?)^== return.*^(step .*^agent on [^\n]*\n)", re.M | re.S)

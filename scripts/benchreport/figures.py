@@ -48,9 +48,9 @@ class Data:
         reference = min(self.of_kind("stall"), key=lambda each: each.name != HEADLINE)
         return cell.environment == reference.environment
 
-    def loads(self, operation, connections, idle):
+    def loads(self, operation, connections, idle, cell="overhead"):
         """Returns one load of the overhead cell from each trial. Old trials had no idle connections."""
-        loads = (load for trial in self.cell("overhead").values("loads") for load in trial)
+        loads = (load for trial in self.cell(cell).values("loads") for load in trial)
         wanted = (operation, connections, idle)
         return [load for load in loads if (load["operation"], load["connections"], load.get("idle_connections", 0)) == wanted]
 
@@ -67,9 +67,9 @@ class Data:
             raise NoData
         return rounds
 
-    def application_speeds(self, program, reference="plain"):
+    def application_speeds(self, program, reference="plain", cell="applications"):
         """Returns for each trial the median of a program's speed with mfsha, in percent of that in another cluster."""
-        trials = self.cell("applications").values("turns_ms")
+        trials = self.cell(cell).values("turns_ms")
         return [median(100 * turn[reference][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
 
     def text(self, name):
@@ -150,13 +150,17 @@ class Figures:
         jobs = len(losses) * cell.parameters["jobs"]
         return f"{100 * sum(losses) / jobs:.1f} % ({sum(losses)} of {jobs} jobs in {len(losses)} host losses)"
 
-    def throughput(self, operation, connections, idle="0", reference="plain"):
+    def throughput(self, operation, connections, idle="0", reference="plain", cell="overhead"):
         """mfsha's throughput in percent of that of the cluster `plain` or `baseline` in the same turn."""
         trials = (
             zip(load["mfsha"]["operations_per_second"], load[reference]["operations_per_second"])
-            for load in self._data.loads(operation, int(connections), int(idle))
+            for load in self._data.loads(operation, int(connections), int(idle), cell)
         )
         return f"{middle(middle(100 * mfsha / other for mfsha, other in turns) for turns in trials):.0f} %"
+
+    def delayed_throughput(self, operation, connections):
+        """The same with a round trip of about 1 ms."""
+        return self.throughput(operation, connections, cell="overhead-1ms")
 
     def _idle(self, measurement, role):
         return middle(idle[role][measurement] for idle in self._data.cell("overhead").values("idle"))
@@ -185,9 +189,9 @@ class Figures:
         rounds = self._data.rounds(system, fault)
         return f"{sum(bool(each[harm]) for each in rounds)} of {len(rounds)}"
 
-    def application_speed(self, program):
+    def application_speed(self, program, cell="applications"):
         """The speed of a program with mfsha, in percent of its speed with plain MooseFS in the same turn."""
-        return f"{median(self._data.application_speeds(program)):.0f} %"
+        return f"{median(self._data.application_speeds(program, cell=cell)):.0f} %"
 
     def count(self, file, *keys):
         """The integer, or the length of the list, at a path of keys in FILE.json."""

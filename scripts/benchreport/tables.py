@@ -89,6 +89,32 @@ def converged(data):
     return table(["cell", "median stall", "range", "problems"], [row[:3] + row[4:] for row in map(stall_row, data.of_kind("converged"))])
 
 
+def large_row(cell):
+    systems = [cell.values(system) for system in ("mfsha", "plain")]
+    all_back = (seconds(median(trial["all_back_ms"] for trial in trials)) for trials in systems)
+    slowest = (seconds(median(max(trial["slowest_ms"].values()) for trial in trials)) for trials in systems)
+    cpu = [trial["agent_cpu_milli"] / 10 for trial in systems[0] if "agent_cpu_milli" in trial]
+    failures = sum(bool(trial["incidents"]) for trial in systems[0])
+    return [f"{cell.parameters['mounts']:,}", *all_back, *slowest, f"{median(cpu):.1f} %" if cpu else "-", f"{failures} of {len(systems[0])}"]
+
+
+def large(data):
+    headers = [
+        "mounts", "all back, seconds", "plain", "real mount's wait, seconds", "plain", "CPU of the leader's agent",
+        "proxy failed",
+    ]
+    return table(headers, [large_row(cell) for cell in sorted(data.of_kind("large"), key=lambda cell: cell.parameters["mounts"])])
+
+
+def limits(data):
+    rows = []
+    for cell in data.of_kind("limit"):
+        sizes = (f"{cell.parameters[name]:,}" for name in ("mounts", "chunkservers", "open_files", "locks"))
+        wait = middle(max(each.values()) for each in cell.values("slowest_ms"))
+        rows.append([*sizes, seconds(wait), *(seconds(middle(cell.values(name))) for name in ("all_back_ms", "direct_ms"))])
+    return table(["mounts", "chunkservers", "open files", "locked chunks", "real mount's wait", "all mounts back", "end of the recovery"], rows)
+
+
 def pacing(data):
     rows = []
     for cell in sorted(data.of_kind("registration"), key=lambda c: (c.parameters["activity"] == "idle", c.parameters["chunkservers"])):
@@ -132,16 +158,24 @@ def overhead(data):
     return table(headers, [overhead_row(data, *load) for load in OVERHEAD_LOADS if data.loads(*load)])
 
 
-def applications(data):
-    turns = [turn for trial in data.cell("applications").values("turns_ms") for turn in trial]
-    baseline = baseline_header(data, "applications")
+def delayed_overhead(data):
+    rows = []
+    for name, load in {"a reader": ("read", 1), "a writer": ("change", 1), "a reader beside a writer": ("mixed", 2)}.items():
+        rate = middle(median(each["plain"]["operations_per_second"]) for each in data.loads(*load, 0, "overhead-1ms"))
+        rows.append([name, f"{1000 / rate:.1f}", Figures(data).delayed_throughput(*load)])
+    return table(["client", "plain, ms per request", "speed with mfsha"], rows)
+
+
+def applications(data, cell="applications"):
+    turns = [turn for trial in data.cell(cell).values("turns_ms") for turn in trial]
+    baseline = baseline_header(data, cell)
     rows = []
     for program, command in {"extract": "`tar --extract`", "read": "`tar --compare`", "remove": "`rm -r`"}.items():
-        speeds = data.application_speeds(program)
+        speeds = data.application_speeds(program, cell=cell)
         times = (seconds(median(turn[system][program] for turn in turns)) for system in ("plain", "mfsha"))
         rows.append([command, *times, f"{median(speeds):.0f} %", f"{min(speeds):.0f} to {max(speeds):.0f} %"])
         if baseline:
-            rows[-1].append(f"{median(data.application_speeds(program, 'baseline')):.0f} %")
+            rows[-1].append(f"{median(data.application_speeds(program, 'baseline', cell)):.0f} %")
     return table(["program", "plain, seconds", "mfsha, seconds", "speed with mfsha", "range of the trials", *baseline], rows)
 
 
@@ -233,5 +267,6 @@ def demo_output(data):
 SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
-    "applications": applications,
+    "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
+    "delayed applications": lambda data: applications(data, "applications-1ms"),
 }

@@ -41,7 +41,7 @@ def raise_priority():
 
 raise_priority()
 left, right = open_link(sys.argv[1]), open_link(sys.argv[2])
-delay, lost_percent = int(sys.argv[3]) / 1000, int(sys.argv[4])
+delay, lost_percent = float(sys.argv[3]) / 1000, int(sys.argv[4])
 received = collections.Counter()
 in_flight = collections.deque()
 print("open", flush=True)

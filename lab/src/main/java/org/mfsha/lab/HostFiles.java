@@ -103,7 +103,7 @@ final class HostFiles {
      */
     void restrictExports(String password) throws IOException {
         String options = " / rw,alldirs,admin,maproot=0:0,password=" + password;
-        List<String> exports = new ArrayList<>();
+        List<String> exports = new ArrayList<>(List.of(LabNetwork.EMULATED_NETWORK + " / rw,maproot=0:0"));
         for (Host host : spec.hosts()) {
             if (host.kind() == HostKind.CLIENT || host.kind() == HostKind.CANDIDATE) {
                 exports.add(host.address() + options);

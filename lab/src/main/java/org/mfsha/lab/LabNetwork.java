@@ -1,6 +1,7 @@
 package org.mfsha.lab;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -17,10 +18,18 @@ final class LabNetwork {
     static final String INTERFACE = "eth0";
     static final String BRIDGE = "br0";
 
+    /** The addresses of the {@link EmulatedMounts}. */
+    static final String EMULATED_NETWORK = "10.200.0.0/16";
+
+    private static final String EMULATED_ROUTER = "10.77.0.254";
+    private static final String EMULATED_PORT = "emulated";
+
+    private final NetworkNamespace emulated;
     private final NetworkNamespace network;
 
     LabNetwork(String lab) {
         this.network = LabNames.network(lab);
+        this.emulated = LabNames.namespace(lab, EMULATED_PORT);
     }
 
     void create() throws IOException, InterruptedException {
@@ -36,11 +45,37 @@ final class LabNetwork {
     }
 
     void attachNew(Host host) throws IOException, InterruptedException {
-        NetworkNamespace namespace = host.namespace();
+        attach(host.namespace(), host.name(), host.address());
+    }
+
+    /** Creates the namespace that has all addresses of {@link #EMULATED_NETWORK}, and the masters' routes to it. */
+    NetworkNamespace attachEmulatedMounts(List<Host> masters) throws IOException, InterruptedException {
+        attach(emulated, EMULATED_PORT, EMULATED_ROUTER);
+        emulated.ip("route", "add", "local", EMULATED_NETWORK, "dev", "lo");
+        for (Host master : masters) {
+            routeEmulatedMounts(master);
+        }
+        return emulated;
+    }
+
+    NetworkNamespace emulated() {
+        return emulated;
+    }
+
+    static InetAddress emulatedAddress(int number) {
+        return InetAddress.ofLiteral("10.200." + number / 256 + "." + number % 256);
+    }
+
+    private static void routeEmulatedMounts(Host host) throws IOException, InterruptedException {
+        host.namespace().ip("route", "replace", EMULATED_NETWORK, "via", EMULATED_ROUTER);
+    }
+
+    private void attach(NetworkNamespace namespace, String port, String address)
+            throws IOException, InterruptedException {
         namespace.create();
-        network.ip("link", "add", host.name(), "type", "veth", "peer", "name", INTERFACE, "netns", namespace.name());
-        network.ip("link", "set", host.name(), "master", BRIDGE, "up");
-        namespace.ip("addr", "add", host.address() + PREFIX_LENGTH, "dev", INTERFACE);
+        network.ip("link", "add", port, "type", "veth", "peer", "name", INTERFACE, "netns", namespace.name());
+        network.ip("link", "set", port, "master", BRIDGE, "up");
+        namespace.ip("addr", "add", address + PREFIX_LENGTH, "dev", INTERFACE);
         namespace.ip("link", "set", INTERFACE, "up");
     }
 
@@ -58,6 +93,9 @@ final class LabNetwork {
         host.namespace().ip("addr", "flush", "dev", INTERFACE);
         host.namespace().ip("addr", "flush", "dev", "lo", "scope", "global");
         host.namespace().ip("addr", "add", host.address() + PREFIX_LENGTH, "dev", INTERFACE);
+        if (emulated.exists()) {
+            routeEmulatedMounts(host);
+        }
         Commands.tryRun(host.namespace().inside(List.of("nft", "flush", "ruleset")));
     }
 

@@ -52,7 +52,7 @@ public record Link(Host host, String device, String bridge) {
      * @param millis the delay in each direction
      * @param lostPercent the share of the frames to drop, 0 to 100
      */
-    public void delay(int millis, int lostPercent) throws IOException, InterruptedException {
+    public void delay(double millis, int lostPercent) throws IOException, InterruptedException {
         String near = device + "-near";
         cut();
         namespace().ip("link", "add", near, "up", "type", "veth", "peer", "name", device + DELAYED_PORT);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
 import org.mfsha.linux.BootClock;
@@ -22,6 +23,7 @@ public final class KnownConnections {
     private long epoch;
     private long serial;
     private List<ClientConnection> current = List.of();
+    private Map<Integer, List<ClientConnection>> byPort = Map.of();
     private OptionalLong lastServedNanos = OptionalLong.empty();
 
     /**
@@ -32,12 +34,19 @@ public final class KnownConnections {
         if (!advanceTo(message.epoch(), message.serial())) {
             return;
         }
-        parts.put(message.part(), message.connections());
+        boolean isNew = parts.put(message.part(), message.connections()) == null;
         if (parts.size() == message.parts()) {
-            current = parts.values().stream().flatMap(List::stream).toList();
-            lastServedNanos =
-                    OptionalLong.of(BootClock.nanos() - message.stall().toNanos());
+            update(isNew ? parts.values().stream().flatMap(List::stream).toList() : current, message.stall());
         }
+    }
+
+    private void update(List<ClientConnection> connections, Duration stall) {
+        if (!connections.equals(current)) {
+            current = List.copyOf(connections);
+            byPort = current.stream()
+                    .collect(Collectors.groupingBy(ClientConnection::port, Collectors.toUnmodifiableList()));
+        }
+        lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
     }
 
     /** Starts collecting the given list if it is newer than the current one. Returns false if it is older. */
@@ -57,8 +66,7 @@ public final class KnownConnections {
      */
     public synchronized void replace(long leaderEpoch, List<ClientConnection> connections, Duration stall) {
         advanceTo(leaderEpoch + 1, 0);
-        current = List.copyOf(connections);
-        lastServedNanos = OptionalLong.of(BootClock.nanos() - stall.toNanos());
+        update(connections, stall);
     }
 
     /** Returns the most recent complete list. */
@@ -67,8 +75,8 @@ public final class KnownConnections {
     }
 
     /** Returns those of {@link #all} that are connected to one of mfsmaster's ports. */
-    public List<ClientConnection> to(int port) {
-        return all().stream().filter(connection -> connection.port() == port).toList();
+    public synchronized List<ClientConnection> to(int port) {
+        return byPort.getOrDefault(port, List.of());
     }
 
     /**
@@ -86,7 +94,7 @@ public final class KnownConnections {
      *
      * @param epoch the sender's epoch, which orders its lists after those of all earlier leaders, including the same
      *     node before a restart
-     * @param count the sequence number of the list within the epoch; increasing, and starting at 1
+     * @param count the sequence number of the list within the epoch; it starts at 1, and increases with each change
      * @param stall see {@link Connections#stall}
      */
     public static List<Connections> toMessages(

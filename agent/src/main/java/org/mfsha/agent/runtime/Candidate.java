@@ -465,7 +465,7 @@ final class Candidate implements LocalNode {
         @Override
         public boolean hasClients() {
             try {
-                return virtualIp.established().stream()
+                return virtualIp.recentlyEstablished().stream()
                         .anyMatch(connection ->
                                 !Host.local().hasAddress(connection.client().getAddress()));
             } catch (IOException e) {

@@ -420,6 +420,7 @@ public final class ActiveMaster implements AutoCloseable {
                         connections.problems(),
                         lostRepliesProblem.stream().map(ProblemId.REPLIES_LOST::problem),
                         sync.problem(BootClock.nanos()).stream().map(ProblemId.CLIENTS_BLOCKED::problem),
+                        sync.slowStandbys().stream().map(ProblemId.REPLICATION_LAG::problem),
                         master().interposerProblem().stream().map(ProblemId.INTERPOSER_INACTIVE::problem),
                         syncFailure().stream().map(ProblemId.SYNCHRONOUS_FAILED::problem))
                 .flatMap(problems -> problems)

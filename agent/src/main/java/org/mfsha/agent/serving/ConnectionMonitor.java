@@ -6,8 +6,10 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
@@ -40,6 +42,12 @@ final class ConnectionMonitor {
      */
     private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
 
+    /** The interval during a recovery grows by a millisecond for this many connections. */
+    private static final int CONNECTIONS_PER_MILLI = 2;
+
+    /** The number of parts of an unchanged list that each broadcast repeats, for the nodes that have missed them. */
+    private static final int REPEATED_PARTS = 3;
+
     /** Covers a mount whose first attempt to reconnect has failed. */
     private static final long RECONNECTION_MILLIS = MooseConstants.RECONNECT_INTERVAL.toMillis() + 500;
 
@@ -54,7 +62,12 @@ final class ConnectionMonitor {
     private final RetryUntilDone retries;
     private final LongSupplier currentEpoch;
     private final ChunkserverWatch chunkservers = new ChunkserverWatch(this::listChunkservers, BootClock.nanos());
-    private long broadcasts;
+    private List<ClientConnection> established = List.of();
+    private Set<String> receivers = Set.of();
+    private long serial;
+    private long sentParts;
+    private boolean wasRecovering = true;
+    private List<ClientConnection> broadcast = List.of();
     private List<ClientConnection> resetsSuppressedTo = List.of();
     private Optional<Long> isolatedSince = Optional.empty();
     private volatile Optional<String> switchoverProblem = Optional.empty();
@@ -105,10 +118,12 @@ final class ConnectionMonitor {
                 boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
                 intervalMillis =
                         status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
+                intervalMillis += status.active() ? knownConnections.all().size() / CONNECTIONS_PER_MILLI : 0;
                 retries.run(
                         "could not update the list of client connections, so "
                                 + "clients would be slow to notice a takeover",
                         this::broadcastNow);
+                wasRecovering = status.active();
                 if (BootClock.nanos() >= linkCheckDue) {
                     linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
                     retries.run("could not check whether clients can reach this node", this::reportIsolation);
@@ -122,7 +137,7 @@ final class ConnectionMonitor {
 
     private void checkChunkservers() throws IOException {
         int port = virtualIp.ports().chunkservers();
-        chunkservers.check(virtualIp.established().stream().anyMatch(each -> each.port() == port), BootClock.nanos());
+        chunkservers.check(established.stream().anyMatch(each -> each.port() == port), BootClock.nanos());
     }
 
     /**
@@ -150,22 +165,31 @@ final class ConnectionMonitor {
     }
 
     private void broadcastNow() throws IOException {
-        List<ClientConnection> connections = virtualIp.established();
-        if (connections.isEmpty()) {
+        established = wasRecovering ? virtualIp.established() : virtualIp.recentlyEstablished();
+        if (established.isEmpty()) {
             return; // mfsmaster may have just died. Keep the last list, which the next leader needs.
         }
         long epoch = currentEpoch.getAsLong();
-        List<ClientConnection> expected = recovery.withAwaitedPeers(connections);
+        List<ClientConnection> expected = wasRecovering ? recovery.withAwaitedPeers(established) : established;
         // The kernel keeps connections established for a master that does not respond.
         Duration stall = health.unresponsiveFor().plus(recovery.unresolvedOutage());
         knownConnections.replace(epoch, expected, stall);
-        broadcasts++;
-        for (PeerMessage part : KnownConnections.toMessages(epoch, broadcasts, expected, stall)) {
+        boolean changed = !expected.equals(broadcast);
+        Set<String> nodes = Set.copyOf(cluster.health().current().keySet());
+        boolean sendsAll = changed || wasRecovering || !receivers.containsAll(nodes);
+        receivers = nodes;
+        broadcast = expected;
+        var parts = KnownConnections.toMessages(epoch, changed ? ++serial : serial, expected, stall);
+        for (int count = 0; count < parts.size() && (sendsAll || count < REPEATED_PARTS); count++) {
+            PeerMessage part = parts.get(Math.floorMod(sentParts++, parts.size()));
             cluster.network().broadcast(_ -> part);
+            if (count >= REPEATED_PARTS) {
+                LockSupport.parkNanos(1_000_000); // A burst would displace the heartbeats from the receiver's buffer.
+            }
         }
-        if (!connections.equals(resetsSuppressedTo)) {
-            virtualIp.suppressResetsTo(connections);
-            resetsSuppressedTo = connections;
+        if (!established.equals(resetsSuppressedTo)) {
+            virtualIp.suppressResetsTo(established);
+            resetsSuppressedTo = established;
         }
     }
 }

@@ -49,7 +49,13 @@ final class StandbyWatch {
         try {
             while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
                 Set<NodeId> candidates = otherCandidates();
-                sync.check(candidates, BootClock.nanos()).ifPresent(this::propose);
+                Set<NodeId> hot = candidates.stream()
+                        .filter(node -> cluster.peers()
+                                .of(node)
+                                .filter(seen -> seen.status().hot())
+                                .isPresent())
+                        .collect(Collectors.toSet());
+                sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
                 for (NodeId standby : candidates) {
                     if (sync.needsAcks() && subscribed.add(standby)) {
                         Workers.start("acks-" + standby, () -> keepSubscribed(standby));

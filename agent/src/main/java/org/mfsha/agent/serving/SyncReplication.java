@@ -122,7 +122,8 @@ final class SyncReplication {
      * @param candidates the nodes that may be synchronous standbys
      * @return the in-sync set to propose to the core, which responds through {@link #onInSyncSetAgreed}
      */
-    synchronized Optional<Awaited> check(Set<NodeId> candidates, long now) {
+    synchronized Optional<Awaited> check(Set<NodeId> candidates, Set<NodeId> hot, long now) {
+        standbys.setHot(hot);
         ReplyControl.Observation observed = replies.observe();
         if (observed.polledAtNanos() != polledAtNanos) {
             runningNanos += now - checkedAtNanos;
@@ -213,5 +214,17 @@ final class SyncReplication {
                 .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
                 .map(_ -> "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby,"
                         + " or set SYNCHRONOUS to on and run `mfsha reload`");
+    }
+
+    /** Returns a message for the operator about each standby that slows the clients, or is left out for that reason. */
+    synchronized List<String> slowStandbys() {
+        List<String> messages = new ArrayList<>();
+        for (NodeId standby : slots) {
+            String effect = loggedStandbys.contains(standby) ? "which slows all clients" : "so it is not synchronous";
+            standbys.slownessNanos(standby)
+                    .ifPresent(latency -> messages.add(standby + " needs " + latency / 1_000_000
+                            + " ms to acknowledge a change, " + effect + ": check its network and its load"));
+        }
+        return messages;
     }
 }

@@ -83,7 +83,7 @@ class SyncReplicationTest {
 
         Optional<Awaited> checkWithoutPoll(Duration after) {
             now += after.toNanos();
-            return sync.check(Set.copyOf(STANDBYS), now);
+            return sync.check(Set.copyOf(STANDBYS), Set.of(), now);
         }
     }
 

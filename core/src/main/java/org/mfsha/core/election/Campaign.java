@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
@@ -127,14 +128,16 @@ final class Campaign extends Role {
 
     /**
      * Returns this node's campaign delay. Candidates campaign one after another in order of preference, except that the
-     * previous leader comes last.
+     * previous leader comes last. So does a standby that was too slow to be synchronous.
      */
     private long stagger() {
         List<NodeId> candidates = context.members.candidates();
         int rank = context.members.rank();
-        boolean comesLast = rank < 0 || state.voter.hasAccepted(context.members.self());
+        Predicate<NodeId> isLast =
+                node -> state.voter.hasAccepted(node) || (state.inSync.synchronous() && !state.inSync.mayContain(node));
+        boolean comesLast = rank < 0 || isLast.test(context.members.self());
         long candidatesAhead = candidates.subList(0, comesLast ? candidates.size() : rank).stream()
-                .filter(node -> !state.voter.hasAccepted(node))
+                .filter(isLast.negate())
                 .count();
         return candidatesAhead * timing.staggerNanos();
     }

@@ -32,6 +32,8 @@ public final class SynchronousStandbys {
     private final long timeoutNanos;
     private final Map<NodeId, Standby> connected = new HashMap<>();
     private final Map<NodeId, Stalls> stalls = new HashMap<>();
+    private final SlowStandbys slow = new SlowStandbys();
+    private Set<NodeId> hot = Set.of();
     private String removalCause = "";
     private Set<NodeId> awaited = Set.of();
 
@@ -124,6 +126,11 @@ public final class SynchronousStandbys {
         releaseLimit = computeReleaseLimit();
     }
 
+    /** Sets the standbys that could take over now. A slow standby is left out only in favour of such a one. */
+    public void setHot(Set<NodeId> standbys) {
+        hot = Set.copyOf(standbys);
+    }
+
     /** Records that a standby no longer sends acknowledgements. */
     public void onDisconnected(NodeId standby) {
         if (awaited.contains(standby)) {
@@ -186,6 +193,12 @@ public final class SynchronousStandbys {
         connected.replaceAll(
                 (_, standby) -> standby.version() >= end ? new Standby(standby.version(), now, true) : standby);
         recordStalls(now);
+        connected.forEach((node, standby) -> {
+            if (!isLate(node, now)) {
+                slow.sample(node, newEnd - standby.version());
+            }
+        });
+        slow.advance(newEnd - end, now);
         end = newEnd;
         if (pendingStandbys.isEmpty()) {
             Set<NodeId> desired = desired(now, candidates);
@@ -259,6 +272,9 @@ public final class SynchronousStandbys {
         if (!candidates.contains(standby)) {
             return standby + " is no longer a candidate";
         }
+        if (state != null && isOutpaced(standby)) {
+            return standby + " is much slower than another standby";
+        }
         return state == null
                 ? standby + " has stopped replicating, or its connection has failed"
                 : standby + " has not acknowledged entries for " + (now - state.keptUpAt()) / 1_000_000 + " ms";
@@ -282,7 +298,22 @@ public final class SynchronousStandbys {
             desired.addAll(awaited);
         }
         desired.retainAll(candidates);
+        if (desired.stream()
+                .anyMatch(node -> agreedStandbys.contains(node) && hot.contains(node) && !isOutpaced(node))) {
+            desired.removeIf(this::isOutpaced);
+        }
         return desired;
+    }
+
+    private boolean isOutpaced(NodeId standby) {
+        return slow.verdict(standby).filter(SlowStandbys.Verdict::outpaced).isPresent();
+    }
+
+    /** Returns the mean time that a connected standby has needed for an acknowledgement; empty unless it is slow. */
+    public Optional<Long> slownessNanos(NodeId standby) {
+        return connected.containsKey(standby)
+                ? slow.verdict(standby).map(SlowStandbys.Verdict::latency)
+                : Optional.empty();
     }
 
     /** Handles the core's response that a quorum knows the given set of synchronous standbys. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.mfsha.core.Membership;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
@@ -18,10 +19,12 @@ import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.InSyncSet;
+import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Message.Grant;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Renew;
+import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.ReplicaStatus;
 
 /** Tests which standbys the leader includes in its in-sync set. Node a is the leader, b a standby and w a witness. */
@@ -157,5 +160,20 @@ final class InSyncTest {
         }
         assertThat(latestRenew.inSync().nodes()).containsExactly(A);
         assertThat(runRounds(40, 10, 0, true)).containsExactly(A, B);
+    }
+
+    @Test
+    void synchronousStandbyCampaignsBeforeAPreferredOneThatWasLeftOut() {
+        var c = new NodeId("c");
+        var inSync = new InSyncSet(1, 1, hot(1, 200).position(), List.of(A, c), true);
+        for (NodeId self : List.of(B, c)) {
+            ScriptedNode node = new ScriptedNode(
+                            new Membership(self, List.of(A, B, c), List.of()),
+                            new Action.VoterState(1, ScriptedNode.lineage(ScriptedNode.record(1, A, 101))))
+                    .on(new Event.LocalStatusChanged(hot(1, 200)))
+                    .receive(A, new Renew(1, 1, true, cold(1, 200), Pause.NONE, inSync));
+            node.runFor(ScriptedNode.TIMING.detectionNanos() / 1_000_000 + 1);
+            assertThat(node.sent(Message.Propose.class).isEmpty()).isEqualTo(self.equals(B));
+        }
     }
 }

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.bench.Trial.Case;
@@ -36,8 +37,10 @@ final class Cells {
             losses("host-loss", "--hosts", true, LOSS_TRIALS),
             losses("partition", "--partitions", true, 2),
             losses("host-loss", "--hosts", false, LOSS_TRIALS),
-            new Cell("overhead", "overhead", TRIALS, 70, Map.of(), (runner, _) -> runner.overhead()),
-            new Cell("applications", "applications", TRIALS, 70, Map.of(), (runner, _) -> runner.applications()),
+            new Cell("overhead", "overhead", TRIALS, 70, Map.of(), (runner, _) -> runner.overhead(false)),
+            new Cell("overhead-1ms", "delayed-overhead", TRIALS, 30, Map.of(), (runner, _) -> runner.overhead(true)),
+            new Cell("applications", "applications", TRIALS, 70, Map.of(), (runner, _) -> runner.applications(false)),
+            new Cell("applications-1ms", "applications", 3, 150, Map.of(), (runner, _) -> runner.applications(true)),
             new Cell(
                     "protection-5m",
                     "protection",
@@ -98,7 +101,17 @@ final class Cells {
             .map(Cells::fault)
             .toList();
 
-    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE, FAULTS)
+    private static final List<Cell> LARGE = List.of(
+            large(2, true),
+            large(1_000, false),
+            large(3_000, true),
+            large(6_000, false),
+            limit("mounts", new LargeSiteTrial(9_000)),
+            limit("chunkservers", new LargeSiteTrial(Case.HOST_LOSS, 100, 50, 0, 200)),
+            limit("open-files", new LargeSiteTrial(Case.HOST_LOSS, 500, 20_000, 0, 0)),
+            limit("locks", new LargeSiteTrial(Case.HOST_LOSS, 500, 200, 200, 0)));
+
+    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE, FAULTS, LARGE)
             .flatMap(List::stream)
             .toList();
 
@@ -219,6 +232,31 @@ final class Cells {
                 100,
                 Map.of("system", "mfsha", "faults", kind, "minutes", 1),
                 (runner, trial) -> runner.site(false, kind, 1, trial));
+    }
+
+    private static Cell large(int mounts, boolean measuresCpu) {
+        return new Cell(
+                "large-" + mounts + "-mounts",
+                "large",
+                3,
+                70 + mounts / 60,
+                Map.of("mounts", mounts),
+                (runner, run) -> runner.large(new LargeSiteTrial(mounts), run, measuresCpu));
+    }
+
+    private static Cell limit(String dimension, LargeSiteTrial trial) {
+        String name = "limit-" + dimension;
+        int holders = trial.mounts() / EmulatedMounts.MOUNTS_PER_HOLDER;
+        Map<String, Object> parameters = Map.of(
+                "mounts",
+                trial.mounts(),
+                "chunkservers",
+                2 + trial.chunkservers(),
+                "open_files",
+                holders * (trial.holderFiles() - 1) + trial.mounts(),
+                "locks",
+                holders * trial.holderLocks());
+        return new Cell(name, "limit", 1, 300, parameters, (runner, _) -> runner.limit(trial, name));
     }
 
     private static Cell demo(long files) {

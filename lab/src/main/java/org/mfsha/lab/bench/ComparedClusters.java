@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.Link;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.system.Commands;
 
@@ -26,6 +28,9 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
     static final String BASELINE = "baseline";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    /** A round trip passes four links, and forwarding a frame takes about another 0.1 ms. */
+    private static final double LINK_DELAY_MILLIS = 0.15;
 
     /** Measures the values of a trial. */
     interface Measurement {
@@ -78,5 +83,15 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
             }
         }
         return since;
+    }
+
+    /** Gives the network of each cluster a round trip of about 1 ms between any two hosts. */
+    ComparedClusters delayed() throws IOException, InterruptedException {
+        for (Lab lab : labs.values()) {
+            for (Host host : lab.hosts()) {
+                Link.of(host).delay(LINK_DELAY_MILLIS, 0);
+            }
+        }
+        return this;
     }
 }

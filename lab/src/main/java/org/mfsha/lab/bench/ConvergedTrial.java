@@ -142,7 +142,7 @@ record ConvergedTrial(
                 () -> targets.entrySet().stream().allMatch(target -> target.getKey().synced >= target.getValue()));
     }
 
-    private static long longestGapMillis(long[] completions, long sinceNanos) {
+    static long longestGapMillis(long[] completions, long sinceNanos) {
         return IntStream.range(1, completions.length)
                 .filter(index -> completions[index] - sinceNanos > 0)
                 .mapToLong(index -> TimeUnit.NANOSECONDS.toMillis(completions[index] - completions[index - 1]))

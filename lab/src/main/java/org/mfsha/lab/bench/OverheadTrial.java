@@ -32,6 +32,12 @@ record OverheadTrial(ComparedClusters clusters) {
             new Load(32, 0, 0),
             new Load(1, 0, 0));
 
+    /** Only the reader's operations are counted. */
+    static final Load READER_BESIDE_WRITER = new Load(1, 1, 0);
+
+    /** The loads for a delayed network. With more connections, they would measure the lab's forwarding of frames. */
+    private static final List<Load> DELAYED_LOADS = List.of(new Load(0, 1, 0), READER_BESIDE_WRITER, new Load(1, 0, 0));
+
     private static final int TURNS = 4;
     private static final Duration TURN = Duration.ofMillis(250);
 
@@ -50,6 +56,11 @@ record OverheadTrial(ComparedClusters clusters) {
     /** Runs the trial. It fails if replication was not synchronous throughout. */
     Result run() throws IOException, InterruptedException, TimeoutException {
         return clusters.measure(() -> Map.of("loads", compare(LOADS), "idle", idleAgents()));
+    }
+
+    /** Like {@link #run}, for {@link ComparedClusters#delayed} clusters. */
+    Result runDelayed() throws IOException, InterruptedException, TimeoutException {
+        return clusters.measure(() -> Map.of("loads", compare(DELAYED_LOADS)));
     }
 
     /** Runs each load on all clusters in turns, while the serving mfsmasters have a CPU of their own. */

@@ -57,12 +57,16 @@ final class ProtocolLoad implements AutoCloseable {
     private final List<Connection> idle = new ArrayList<>();
     private final FutureTask<Void> keepAlives = new FutureTask<>(this::sendKeepAlives);
 
-    private ProtocolLoad() throws IOException {}
+    private final boolean countsChanges;
+
+    private ProtocolLoad(boolean countsChanges) throws IOException {
+        this.countsChanges = countsChanges;
+    }
 
     /** Opens connections, each with its own session, from the host {@code client1} to the virtual IP. */
     static ProtocolLoad connect(Lab lab, OverheadTrial.Load counts) throws IOException, InterruptedException {
         var master = new InetSocketAddress(Lab.VIRTUAL_IP, lab.spec().ports().clients());
-        var load = new ProtocolLoad();
+        var load = new ProtocolLoad(!counts.equals(OverheadTrial.READER_BESIDE_WRITER));
         try {
             return lab.host("client1").namespace().call(() -> load.open(master, counts));
         } catch (IOException failure) {
@@ -131,7 +135,7 @@ final class ProtocolLoad implements AutoCloseable {
             for (SelectionKey key : selector.selectedKeys()) {
                 var connection = (Connection) key.attachment();
                 if (connection.receiveReply()) {
-                    replies++;
+                    replies += countsChanges || connection.operation == Operation.READ ? 1 : 0;
                     if (overdueNanos < 0) {
                         connection.sendNext();
                     } else {

@@ -95,6 +95,25 @@ public final class TrialRunner extends Experiment {
         }
     }
 
+    Result large(LargeSiteTrial trial, int run, boolean measuresCpu)
+            throws IOException, InterruptedException, TimeoutException {
+        Map<String, Object> results = new LinkedHashMap<>();
+        for (String system : List.of(ComparedClusters.PLAIN, ComparedClusters.MFSHA)) {
+            LabSpec spec = LargeSiteTrial.spec(nextCluster(), system.equals(ComparedClusters.PLAIN));
+            try (LabCleanup cluster = guard(Lab.up(spec), "large-" + trial.mounts() + "-" + system + "-" + run)) {
+                results.put(system, trial.run(cluster.lab(), run, measuresCpu));
+            }
+        }
+        return Result.ok(results);
+    }
+
+    /** Runs only mfsha, at a size at which plain MooseFS may not recover. */
+    Result limit(LargeSiteTrial trial, String cell) throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster = guard(Lab.up(LargeSiteTrial.spec(nextCluster(), false)), cell)) {
+            return Result.ok(trial.run(cluster.lab(), 1, false));
+        }
+    }
+
     Result demo(long files) {
         ByteArrayOutputStream buffer = new ByteArrayOutputStream();
         System.setOut(new PrintStream(buffer, true, StandardCharsets.UTF_8));
@@ -189,17 +208,19 @@ public final class TrialRunner extends Experiment {
     }
 
     /** All trials of a process share their clusters, because an agent needs minutes to compile its periodic tasks. */
-    Result overhead() throws IOException, InterruptedException, TimeoutException {
+    Result overhead(boolean delayed) throws IOException, InterruptedException, TimeoutException {
         if (overhead.isEmpty()) {
-            overhead = Optional.of(new OverheadTrial(startCompared("overhead", 0)));
+            ComparedClusters clusters = startCompared("overhead", 0);
+            overhead = Optional.of(new OverheadTrial(delayed ? clusters.delayed() : clusters));
         }
-        return overhead.get().run();
+        return delayed ? overhead.get().runDelayed() : overhead.get().run();
     }
 
     /** All trials of a process share their clusters, as those of {@link #overhead} do. */
-    Result applications() throws IOException, InterruptedException, TimeoutException {
+    Result applications(boolean delayed) throws IOException, InterruptedException, TimeoutException {
         if (applications.isEmpty()) {
-            applications = Optional.of(ApplicationTrial.prepare(startCompared("applications", 1), output()));
+            ComparedClusters clusters = startCompared("applications", 1);
+            applications = Optional.of(ApplicationTrial.prepare(delayed ? clusters.delayed() : clusters, output()));
         }
         return applications.get().run();
     }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostDisk.FileSystem;
 import org.mfsha.lab.HostFaults;
@@ -66,6 +67,9 @@ public final class Chaos extends Experiment {
 
     @Option(names = "--chunkservers", defaultValue = "2", description = "erasure coding needs 6 in all (default: 2)")
     private int chunkservers = 2;
+
+    @Option(names = "--mounts", description = "the number of emulated mounts beside the real ones (default: 0)")
+    private int mounts;
 
     @Option(names = "--layout", description = "DEDICATED (default), or PAIR or TRIO, whose hosts have all roles")
     private Layout layout = Layout.DEDICATED;
@@ -144,11 +148,16 @@ public final class Chaos extends Experiment {
                         site.get().complete(lab);
                     }
                     long startNanos = System.nanoTime();
-                    try (ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
+                    try (var emulated =
+                                    mounts > 0 ? EmulatedMounts.start(lab, mounts, EmulatedMounts.HOLDER_FILES) : null;
+                            ChaosRun run = new ChaosRun(lab, output(), effectiveSeed, external)) {
                         run.run(schedule, runTime, result -> {
                             results.add(result);
                             printResult(formatElapsed(startNanos), result);
                         });
+                        if (emulated != null) {
+                            emulated.awaitConnected(Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS));
+                        }
                     }
                 });
         Summary summary = new Summary(
@@ -172,6 +181,7 @@ public final class Chaos extends Experiment {
         String options = (external ? " --external" : "")
                 + (plain ? " --plain" : "")
                 + (chunkservers == 2 ? "" : " --chunkservers " + chunkservers)
+                + (mounts == 0 ? "" : " --mounts " + mounts)
                 + (files == 0 ? "" : " --files " + files);
         print("%s", reproductionCommand(effectiveSeed, minutes, layout, kinds, synchronous, options));
         return status;

@@ -83,7 +83,8 @@ public final class TcpConnections {
     public static List<Connection> established(List<Inet4Address> local, Set<Integer> ports) throws IOException {
         List<Connection> found = new ArrayList<>();
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            dump(kernel, AF_INET, TCP_ESTABLISHED, socket -> {
+            int onlyPort = ports.size() == 1 ? ports.iterator().next() : 0;
+            dump(kernel, AF_INET, TCP_ESTABLISHED, onlyPort, socket -> {
                 InetSocketAddress near = endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET);
                 if (local.contains((Inet4Address) near.getAddress()) && ports.contains(near.getPort())) {
                     found.add(new Connection(
@@ -98,14 +99,19 @@ public final class TcpConnections {
     /**
      * Lists the TCP sockets of one address family that are in the given state. For each socket, the handler receives a
      * struct nlmsghdr followed by a struct inet_diag_msg.
+     *
+     * @param port the local port, or 0 for all
      */
-    private static void dump(Netlink kernel, byte family, byte state, Netlink.ReplyHandler handler) throws IOException {
+    private static void dump(Netlink kernel, byte family, byte state, int port, Netlink.ReplyHandler handler)
+            throws IOException {
         kernel.dump(
                 Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
                         .put(family)
                         .put((byte) IPPROTO_TCP)
                         .putShort((short) 0)
-                        .putInt(1 << state),
+                        .putInt(1 << state)
+                        .order(ByteOrder.BIG_ENDIAN)
+                        .putChar((char) port),
                 handler);
     }
 
@@ -204,7 +210,7 @@ public final class TcpConnections {
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
             for (byte family : new byte[] {AF_INET, AF_INET6}) {
                 int addressBytes = family == AF_INET ? IPV4_BYTES : IPV6_BYTES;
-                dump(kernel, family, TCP_LISTEN, socket -> {
+                dump(kernel, family, TCP_LISTEN, 0, socket -> {
                     long inode = Integer.toUnsignedLong(socket.getInt(INODE_OFFSET));
                     InetSocketAddress listener = endpoint(socket, ADDRESS_OFFSET, addressBytes, PORT_OFFSET);
                     if (filter.test(listener.getAddress(), inode)) {
@@ -218,10 +224,20 @@ public final class TcpConnections {
 
     /** Returns whether a socket listens at a local address and is too far behind to accept further connections. */
     public static boolean isBacklogFull(InetSocketAddress local) throws IOException {
+        ByteBuffer found = findListener(local);
+        return isSuccess(found) && found.getInt(QUEUE_OFFSET) >= found.getInt(QUEUE_OFFSET + Integer.BYTES);
+    }
+
+    /** Returns the number of connections that the listener at a local address has yet to accept; 0 without one. */
+    static int backlog(InetSocketAddress local) throws IOException {
+        ByteBuffer found = findListener(local);
+        return isSuccess(found) ? found.getInt(QUEUE_OFFSET) : 0;
+    }
+
+    private static ByteBuffer findListener(InetSocketAddress local) throws IOException {
         Connection listener = new Connection(local, new InetSocketAddress("0.0.0.0", 0));
         try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
-            ByteBuffer found = kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, listener, NO_COOKIE));
-            return isSuccess(found) && found.getInt(QUEUE_OFFSET) >= found.getInt(QUEUE_OFFSET + Integer.BYTES);
+            return kernel.query(request(SOCK_DIAG_BY_FAMILY, Netlink.REQUEST, listener, NO_COOKIE));
         }
     }
 

@@ -186,6 +186,11 @@ public final class TransparentProxy implements AutoCloseable {
         return reserved && isMasterPrivate() ? upstream : new InetSocketAddress(addresses.getFirst(), ports.clients());
     }
 
+    /** Returns the number of connections that mfsmaster has yet to accept at the client port. */
+    public int masterBacklog() throws IOException {
+        return TcpConnections.backlog(new InetSocketAddress(addresses.getFirst(), ports.clients()));
+    }
+
     private boolean isMasterPrivate() throws IOException {
         return !TcpConnections.listening(Set.of(upstream.getPort()), addresses.getFirst())
                 .isEmpty();

@@ -80,6 +80,9 @@ final class BufferedWrites {
     private final Map<Long, List<Write>> byInode = new HashMap<>();
     private final Set<Long> timedOut = new HashSet<>();
 
+    /** The sessions that have had a tracked write since the last call of {@link #expire}. */
+    private final Set<Long> writers = new HashSet<>();
+
     /** For each inode, the time by which a client has certainly retried a write that failed before the takeover. */
     private final Map<Long, Long> asleepUntil = new HashMap<>();
 
@@ -195,8 +198,10 @@ final class BufferedWrites {
                 timedOut.add(inode);
             }
         });
+        writers.clear();
         byInode.values().removeIf(writes -> {
             writes.removeIf(write -> !write.requested && now - write.expiresAt >= 0);
+            writes.forEach(write -> writers.add(write.session));
             return writes.isEmpty();
         });
     }
@@ -206,7 +211,7 @@ final class BufferedWrites {
     }
 
     boolean hasWritesOf(long session) {
-        return byInode.values().stream().flatMap(List::stream).anyMatch(write -> write.session == session);
+        return writers.contains(session);
     }
 
     Stream<String> describe() {
@@ -231,6 +236,7 @@ final class BufferedWrites {
             write.backoff = Math.max(pause, previous.backoff + MooseConstants.RETRY_STEP.toNanos());
         });
         writes.add(write);
+        writers.add(write.session);
     }
 
     private Optional<Write> find(long session, Slot slot) {

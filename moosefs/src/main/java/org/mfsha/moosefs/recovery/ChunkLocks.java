@@ -1,10 +1,13 @@
 package org.mfsha.moosefs.recovery;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseConstants;
 
@@ -29,7 +32,11 @@ final class ChunkLocks {
     private record Lock(Owner owner, long expiresAt) {}
 
     private final Map<Slot, Lock> locks = new HashMap<>();
-    private final Map<Owner, Slot> slots = new HashMap<>();
+    private final NavigableMap<Owner, Slot> slots =
+            new TreeMap<>(Comparator.comparingLong(Owner::chunkId).thenComparingLong(Owner::session));
+
+    /** For each session that has been handed over since the last call of {@link #expire}, when its locks end. */
+    private final Map<Long, Long> graceEnds = new HashMap<>();
 
     /**
      * The master may process requests of different connections in any order, so a request in flight excludes others
@@ -85,10 +92,9 @@ final class ChunkLocks {
 
     /** Returns the position of a chunk if any session holds its lock. */
     Optional<Slot> slotOf(long chunkId) {
-        return slots.entrySet().stream()
+        return Optional.ofNullable(slots.ceilingEntry(new Owner(0, chunkId)))
                 .filter(entry -> entry.getKey().chunkId == chunkId)
-                .map(Map.Entry::getValue)
-                .findAny();
+                .map(Map.Entry::getValue);
     }
 
     /** Releases the session's lock and returns its position; empty if the lock was not granted through the proxy. */
@@ -104,11 +110,12 @@ final class ChunkLocks {
      * which can take a minute.
      */
     void handedOver(long session, long now) {
-        locks.replaceAll(
-                (_, lock) -> lock.owner.session == session ? new Lock(lock.owner, now + HANDOVER_GRACE) : lock);
+        graceEnds.put(session, now + HANDOVER_GRACE);
     }
 
     void expire(long now) {
+        locks.replaceAll((_, lock) -> new Lock(lock.owner, graceEnds.getOrDefault(lock.owner.session, lock.expiresAt)));
+        graceEnds.clear();
         if (locks.values().removeIf(lock -> now - lock.expiresAt >= 0)) {
             slots.values().removeIf(slot -> !locks.containsKey(slot));
         }

@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -260,7 +261,7 @@ final class ChunkRepair {
                 || (changelogComplete
                         && diagnosis.allRequested
                         && !inheritedLocks.affects(inode)
-                        && inherited.openers(inode).equals(Set.of(request.session())));
+                        && inherited.openers(inode).limit(2).toList().equals(List.of(request.session())));
         if (unwritten && othersAreIntact(diagnosis, now) && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
             repair(request, diagnosis.majorVersion == 4); // MooseFS 3 has no flags, and always erases.
         }

@@ -147,6 +147,18 @@ public final class Client {
         return resumed ? OptionalLong.of(session) : OptionalLong.empty();
     }
 
+    /** Returns whether the master has yet to answer a REGISTER request that it has received completely. */
+    public boolean isRegistering() {
+        return registration
+                .filter(request -> request.payload().length > REGISTER_CODE_OFFSET)
+                .isPresent();
+    }
+
+    /** Each tick calls this for all clients, most of which are idle. */
+    boolean hasResentWrite() {
+        return resumed && !requests.isEmpty() && requests.values().stream().anyMatch(request -> request.catchingUp);
+    }
+
     long session() {
         return session;
     }

@@ -74,7 +74,7 @@ final class InheritedLocks {
     /** One inherited lock. */
     static final class Lock {
         final OpenWrite write;
-        private Set<Long> possibleOwners;
+        private final Set<Long> possibleOwners;
         private final long expiresAt;
         private final long writeAbortedAt;
         private long writerGoneAt;
@@ -98,28 +98,39 @@ final class InheritedLocks {
         }
     }
 
+    private final InheritedState inherited;
     private final long startedAt;
     private final Map<Long, Lock> byChunk = new HashMap<>();
     private final Map<Slot, Lock> bySlot = new HashMap<>();
     private final Set<Request> takeoversInFlight = new HashSet<>();
 
-    /** The locks for which the proxy has stopped waiting, although their owners may still be writing. */
-    private final Set<Lock> timedOut = new HashSet<>();
+    /** All locks, including those that have ended. The ones that are not located have the inode 0. */
+    private final Map<Long, List<Lock>> byInode = new HashMap<>();
+
+    /** The chunks for which the proxy has stopped waiting, although their owners may still be writing. */
+    private final Set<Long> timedOut = new HashSet<>();
 
     private long stallPossibleUntil;
 
     /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
     InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
+        this.inherited = inherited;
         this.startedAt = now;
         this.stallPossibleUntil = now;
         long[] sessions =
                 inherited.sessions().stream().mapToLong(id -> id).sorted().toArray();
+        // Thousands of mounts may write to one file, so the owners of similar locks are computed only once.
+        Map<List<Long>, SessionSet> owners = new HashMap<>();
         for (OpenWrite write : inherited.writes()) {
             long writerNanos = Math.min(
                     write.writerTimeout().toNanos(), changelogComplete ? Long.MAX_VALUE : UNCERTAIN_WRITER_TIMEOUT);
-            Set<Long> possibleOwners = new SessionSet(sessions, session -> inherited.mayOwn(session, write));
+            SessionSet possibleOwners = owners.compute(
+                    List.of(write.inode(), write.grantedSeconds()),
+                    (_, known) ->
+                            known != null ? known.copy() : new SessionSet(sessions, inherited.possibleOwners(write)));
             var lock = new Lock(write, possibleOwners, now + writerNanos, now);
             byChunk.put(write.chunkId(), lock);
+            byInode.computeIfAbsent(write.inode(), _ -> new ArrayList<>()).add(lock);
             if (write.isLocated()) {
                 // If two locks have the same position, the later one is for the file's current chunk.
                 bySlot.put(lock.slot(), lock);
@@ -150,7 +161,7 @@ final class InheritedLocks {
      * flight, because they may be waiting for it.
      */
     boolean areAllLocated() {
-        return byChunk.values().stream().allMatch(lock -> lock.write.isLocated());
+        return locksIn(0).noneMatch(this::isCurrent);
     }
 
     boolean admits(Request request, Slot slot, long now) {
@@ -237,7 +248,7 @@ final class InheritedLocks {
             unlocked(chunkId);
         } else {
             Optional.ofNullable(lock).ifPresent(this::remove);
-            timedOut.removeIf(other -> other.write.chunkId() == chunkId);
+            timedOut.remove(chunkId);
         }
     }
 
@@ -248,6 +259,15 @@ final class InheritedLocks {
     private static boolean isRepeated(Packet end, Lock lock) {
         return Messages.writeResult(end) == Messages.WriteResult.APPENDED
                 && Messages.endedLength(end) <= lock.write.previousLength();
+    }
+
+    /** Rules out a session that has unmounted. */
+    void unmounted(long session) {
+        inherited
+                .cachedBy(session, byInode.keySet())
+                .flatMap(inode -> byInode.getOrDefault(inode, List.of()).stream())
+                .forEach(lock -> lock.possibleOwners.remove(session));
+        locksIn(0).forEach(lock -> lock.possibleOwners.remove(session));
     }
 
     /** Records that someone other than its owner has unlocked the chunk. */
@@ -275,20 +295,16 @@ final class InheritedLocks {
         }
         List<Lock> due = new ArrayList<>();
         for (Lock lock : List.copyOf(byChunk.values())) {
-            lock.possibleOwners.removeIf(sessions::hasUnmounted);
             if (!lock.possibleOwners.isEmpty() && (now - lock.writeAbortedAt >= 0 || hasOwnerTimedOut(lock, now))) {
                 if (hasLikelyOwner(lock, sessions)) {
-                    timedOut.add(lock);
+                    timedOut.add(lock.write.chunkId());
                 }
-                lock.possibleOwners = SessionSet.empty();
+                lock.possibleOwners.clear();
             }
             boolean needsUnlock = lock.state != State.RELEASED && lock.write.isLocated();
             if (now - lock.expiresAt >= 0 || (lock.possibleOwners.isEmpty() && !needsUnlock)) {
                 remove(lock);
-            } else if (lock.state == State.HELD
-                    && !lock.ending
-                    && mayUnlock(lock)
-                    && (registration.finished() || lock.shared || lock.blocksReader)) {
+            } else if (mayUnlock(lock) && (registration.finished() || lock.shared || lock.blocksReader)) {
                 due.add(lock);
             }
         }
@@ -317,17 +333,25 @@ final class InheritedLocks {
     }
 
     /**
-     * Returns whether no session can own the lock any more. An earlier unlock is unsafe: the master may replicate an
-     * unlocked chunk at once, and that copy would lack the data that the owner writes later.
+     * Returns whether the lock is held, although no session can own it. An earlier unlock is unsafe: the master may
+     * replicate an unlocked chunk at once, and that copy would lack the data that the owner writes later.
      */
-    private static boolean mayUnlock(Lock lock) {
-        return lock.possibleOwners.isEmpty();
+    boolean mayUnlock(Lock lock) {
+        return isCurrent(lock) && lock.state == State.HELD && !lock.ending && lock.possibleOwners.isEmpty();
     }
 
     /** Returns whether a client may still be writing to the file under an inherited lock. */
     boolean affects(long inode) {
-        return byChunk.values().stream()
-                .anyMatch(lock -> !lock.possibleOwners.isEmpty() && lock.write.mayAffect(inode));
+        return locksIn(inode).anyMatch(lock -> isCurrent(lock) && !lock.possibleOwners.isEmpty());
+    }
+
+    /** Returns the current and former locks that may belong to the file. */
+    private Stream<Lock> locksIn(long inode) {
+        return Stream.of(inode, 0L).flatMap(key -> byInode.getOrDefault(key, List.of()).stream());
+    }
+
+    private boolean isCurrent(Lock lock) {
+        return byChunk.containsKey(lock.write.chunkId());
     }
 
     /**
@@ -339,7 +363,7 @@ final class InheritedLocks {
     }
 
     private Stream<Lock> awaitedLocks(long inode, Sessions sessions) {
-        return byChunk.values().stream().filter(lock -> lock.write.mayAffect(inode) && hasLikelyOwner(lock, sessions));
+        return locksIn(inode).filter(lock -> isCurrent(lock) && hasLikelyOwner(lock, sessions));
     }
 
     /**
@@ -380,12 +404,13 @@ final class InheritedLocks {
      * owner may still be writing.
      */
     boolean hasTimedOut(long inode, long now) {
-        return timedOut.stream().anyMatch(lock -> lock.write.mayAffect(inode) && now - lock.writeAbortedAt < 0);
+        return locksIn(inode)
+                .anyMatch(lock -> timedOut.contains(lock.write.chunkId()) && now - lock.writeAbortedAt < 0);
     }
 
     Stream<String> describe(long now) {
         return byChunk.values().stream()
-                .map(lock -> "one of sessions " + lock.possibleOwners + " to end its write to chunk "
+                .map(lock -> SessionSet.describe(lock.possibleOwners) + " to end its write to chunk "
                         + lock.write.chunkId() + " of inode " + lock.write.inode()
                         + (lock.shared ? " (possibly shared with a snapshot)" : "")
                         + (mayBeStalled(now) && now - lock.writerGoneAt >= 0

@@ -1,8 +1,13 @@
 package org.mfsha.moosefs.recovery;
 
+import static java.util.Objects.requireNonNull;
+
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
@@ -20,20 +25,28 @@ final class MissedInvalidations {
 
     private final InheritedState inherited;
     private final LinkedHashMap<Slot, Long> chunks = new LinkedHashMap<>();
+    private final Map<Long, Set<Slot>> slotsByInode = new HashMap<>();
 
     MissedInvalidations(InheritedState inherited) {
         this.inherited = inherited;
-        inherited.recentWrites().forEach(write -> chunks.put(new Slot(write.inode(), write.index()), write.chunkId()));
+        inherited.recentWrites().forEach(write -> add(new Slot(write.inode(), write.index()), write.chunkId()));
     }
 
     /** Records a write that was granted through the proxy. */
     void written(long session, Slot slot, long chunkId) {
         if (chunks.containsKey(slot) || hasOtherOpener(session, slot)) {
-            chunks.putLast(slot, chunkId);
+            add(slot, chunkId);
             if (chunks.size() > CAPACITY) {
-                chunks.pollFirstEntry();
+                Slot oldest = chunks.pollFirstEntry().getKey();
+                requireNonNull(slotsByInode.get(oldest.inode())).remove(oldest);
+                slotsByInode.remove(oldest.inode(), Set.of());
             }
         }
+    }
+
+    private void add(Slot slot, long chunkId) {
+        chunks.putLast(slot, chunkId);
+        slotsByInode.computeIfAbsent(slot.inode(), _ -> new LinkedHashSet<>()).add(slot);
     }
 
     /** Records the master's reply to a truncation. */
@@ -58,17 +71,14 @@ final class MissedInvalidations {
 
     /** Returns the invalidations for a session that has just reconnected. */
     List<Packet> of(long session) {
-        return chunks.entrySet().stream()
-                .filter(chunk -> inherited.mayCache(session, chunk.getKey().inode()))
-                .map(MissedInvalidations::invalidation)
+        return inherited
+                .cachedBy(session, slotsByInode.keySet())
+                .flatMap(inode -> requireNonNull(slotsByInode.get(inode)).stream())
+                .map(slot -> Messages.invalidation(slot, requireNonNull(chunks.get(slot))))
                 .toList();
     }
 
     private boolean hasOtherOpener(long session, Slot slot) {
         return inherited.readersOf(slot.inode()).anyMatch(opener -> opener != session);
-    }
-
-    private static Packet invalidation(Map.Entry<Slot, Long> chunk) {
-        return Messages.invalidation(chunk.getKey(), chunk.getValue());
     }
 }

@@ -93,7 +93,7 @@ final class OvertakenWrites {
     void appended(long inode) {
         if (!files.containsKey(inode)
                 && hasRoomFor(inode)
-                && inherited.openers(inode).stream().anyMatch(this::isAbsent)) {
+                && inherited.openers(inode).anyMatch(this::isAbsent)) {
             files.put(inode, new Overtaking(arrivals.size(), false));
         }
     }

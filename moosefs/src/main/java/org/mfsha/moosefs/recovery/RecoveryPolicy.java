@@ -1,6 +1,8 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -8,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
@@ -27,8 +30,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
  * {@link #TIMEOUT} and {@link Client#FORCED_HANDOVER}.
  *
- * <p>The caller reports every message and calls {@link #tick} every few milliseconds. When {@link #isRecovered} becomes
- * true it stops accepting connections and calls {@link #startHandover}. Not thread-safe.
+ * <p>The caller reports every message, and calls {@link #tick} after each {@link #tickInterval}. When
+ * {@link #isRecovered} becomes true, it stops accepting connections and calls {@link #startHandover}. The work
+ * for a message or a connection does not grow with the number of sessions. That of a tick and of the reports does.
+ * Not thread-safe.
  */
 public final class RecoveryPolicy {
     /**
@@ -36,6 +41,18 @@ public final class RecoveryPolicy {
      * chunk followed by the timeout of a chunk lock.
      */
     static final long TIMEOUT = ChunkRepair.TIMEOUT + 2 * ChunkLocks.LOCK_TIMEOUT;
+
+    /** The time between two ticks at a small site. */
+    public static final Duration TICK = Duration.ofMillis(5);
+
+    /** Must be well below {@link BufferedWrites#FOLLOW_UP_WINDOW}, which each tick may have to renew. */
+    private static final Duration MAX_TICK = Duration.ofMillis(200);
+
+    /** The number of connections, sessions, locks and requests that ticks visit in the time of one {@link #TICK}. */
+    private static final int VISITS_PER_TICK = 250;
+
+    /** The length to which the handover fills mfsmaster's listen backlog, which holds 100 (matoclserv.c). */
+    static final int HANDOVER_BACKLOG = 8;
 
     private final InheritedState inherited;
     private final long startedAt;
@@ -51,6 +68,14 @@ public final class RecoveryPolicy {
     private final BufferedWrites bufferedWrites;
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
+    private final Deque<InheritedLocks.Lock> dueUnlocks = new ArrayDeque<>();
+    private final Map<Long, Integer> connectionsBySession = new HashMap<>();
+
+    /** The clients whose handover has yet to start, in their order. */
+    private final SequencedSet<Client> staying = new LinkedHashSet<>();
+
+    /** The clients whose handover has started, but not finished. */
+    private final Set<Client> leaving = new LinkedHashSet<>();
 
     /**
      * Whether each session is read-only, according to the master's reply to its registration. Contains only the
@@ -67,6 +92,7 @@ public final class RecoveryPolicy {
     private OptionalLong lastRequestAt = OptionalLong.empty();
     private long fullSpeedUntil;
     private long suspendedUntil;
+    private long releasedAt;
 
     /**
      * Creates the policy. Call this when the master starts listening.
@@ -80,6 +106,7 @@ public final class RecoveryPolicy {
         this.startedAt = now;
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
+        this.releasedAt = now;
         this.deadline = now + TIMEOUT;
         this.absentReaders = new HashSet<>(inherited.readers());
         absentReaders.retainAll(inherited.readOnlySessions());
@@ -139,19 +166,23 @@ public final class RecoveryPolicy {
     public Client open(Client.Endpoint endpoint, long now) {
         var client = new Client(endpoint, now);
         clients.add(client);
+        staying.addFirst(client);
         return client;
     }
 
     /** Removes a connection and its requests. Its session keeps its chunk locks, as it does in the master. */
     public void close(Client client, long now) {
         clients.remove(client);
+        staying.remove(client);
+        leaving.remove(client);
         resent.closed(client);
         long session = client.session();
-        if (client.isRegistered()
+        boolean wasLast = client.isRegistered()
+                && connectionsBySession.computeIfPresent(session, (_, count) -> count > 1 ? count - 1 : null) == null;
+        if (wasLast
                 && sessions.isConnected(session)
-                && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))
-                && clients.stream().noneMatch(other -> other.session() == session)) {
-            sessions.disconnected(session, hasResentWrite(client), now);
+                && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))) {
+            sessions.disconnected(session, client.hasResentWrite(), now);
         }
         client.requests().forEach(request -> forget(request, now));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
@@ -167,6 +198,7 @@ public final class RecoveryPolicy {
         if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
             if (client.isRegistered() && Client.closesSession(packet)) {
                 sessions.closed(client.session(), now);
+                inheritedLocks.unmounted(client.session());
             }
             if (passesUntracked(client, packet)) {
                 client.endpoint.toMaster(packet);
@@ -187,6 +219,9 @@ public final class RecoveryPolicy {
             track(request, now);
             noteArrival(request);
             scheduler.submit(request, now);
+            if (client.writesSharedFile && staying.remove(client)) {
+                staying.addLast(client);
+            }
         }
     }
 
@@ -240,7 +275,7 @@ public final class RecoveryPolicy {
             client.notification(reply);
             client.endpoint.toClient(reply);
         }
-        if (handingOver) {
+        if (leaving.contains(client)) {
             advanceHandover(client, now);
         }
     }
@@ -274,10 +309,27 @@ public final class RecoveryPolicy {
         scheduler.overtaken.expire(now);
         scheduler.forwardDelayed(now);
         scheduler.snapshotReads.repeat(now);
-        inheritedLocks.expire(sessions, progress, now).forEach(this::unlock);
+        dueUnlocks.clear();
+        dueUnlocks.addAll(inheritedLocks.expire(sessions, progress, now));
+        clients.forEach(this::unlockNext);
         if (handingOver) {
-            clients.forEach(client -> advanceHandover(client, now));
+            // A flood of connections must not stop the handover, so single clients leave despite a full backlog.
+            // That must be rare: mfsmaster visits all locked files at each disconnection (flocklocks.c, 4.59).
+            boolean overdue = now - releasedAt >= MAX_TICK.toNanos();
+            handOver(overdue ? HANDOVER_BACKLOG - 1 : HANDOVER_BACKLOG, now);
         }
+    }
+
+    /** Returns the time until the next tick. It grows with a tick's work, so that ticks take a fixed share of time. */
+    public Duration tickInterval() {
+        int visits =
+                clients.size() + inherited.readers().size() + inherited.writes().size() + delayedRequests();
+        return TICK.multipliedBy(Math.min(1 + visits / VISITS_PER_TICK, MAX_TICK.dividedBy(TICK)));
+    }
+
+    /** Records that the proxy has closed a new connection, because it could not serve it in time. */
+    public void turnedAway(long now) {
+        sessions.turnedAway(now);
     }
 
     /**
@@ -323,7 +375,7 @@ public final class RecoveryPolicy {
                 || scheduler.delaysWriteEnd()
                 // The proxy must see the result of a resent write. Otherwise it could not report to the next leader how
                 // long the client sleeps before another retry (see unresolvedOutage).
-                || clients.stream().anyMatch(RecoveryPolicy::hasResentWrite)
+                || clients.stream().anyMatch(Client::hasResentWrite)
                 || awaitsResends(now);
     }
 
@@ -342,7 +394,7 @@ public final class RecoveryPolicy {
         Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
                 .filter(session -> !isReadOnly(session));
-        return Stream.concat(writers, absentReaders.stream()).distinct();
+        return Stream.concat(writers, absentReaders.stream());
     }
 
     /**
@@ -353,27 +405,26 @@ public final class RecoveryPolicy {
     public Duration unresolvedOutage(long now) {
         Stream<Long> resending = Stream.concat(
                 awaitedSessions().filter(session -> sessions.isPending(session, now)),
-                clients.stream().filter(RecoveryPolicy::hasResentWrite).map(Client::session));
+                clients.stream().filter(Client::hasResentWrite).map(Client::session));
         return Duration.ofNanos(resending
                 .mapToLong(session -> sessions.backoff(session, now))
                 .max()
                 .orElse(0));
     }
 
-    private static boolean hasResentWrite(Client client) {
-        return client.resumed && client.requests().stream().anyMatch(request -> request.catchingUp);
-    }
-
     /** Describes the events other than chunk registration for which the proxy is still waiting. */
     public Stream<String> pendingWork(long now) {
         if (handingOver) {
-            return clients.stream().flatMap(client -> client.describeInFlight(now));
+            return staying.isEmpty()
+                    ? clients.stream().flatMap(client -> client.describeInFlight(now))
+                    : Stream.of("mfsmaster to accept direct connections from " + staying.size() + " more clients");
         }
         Stream<String> absent = awaitedSessions()
                 .filter(session -> sessions.isPending(session, now))
+                .distinct()
                 .map(session -> "session " + session + " to reconnect and resend its requests");
         Stream<String> resentWrites = clients.stream()
-                .filter(RecoveryPolicy::hasResentWrite)
+                .filter(Client::hasResentWrite)
                 .map(client -> "the reply to a resent write of session " + client.session());
         return Stream.of(
                         absent,
@@ -386,9 +437,31 @@ public final class RecoveryPolicy {
                 .flatMap(events -> events);
     }
 
-    /** Hands the clients over to direct connections from now on. New connections must no longer reach the proxy. */
+    /** Starts the handover to direct connections. New connections must no longer reach the proxy. */
     public void startHandover() {
         handingOver = true;
+
+        release(HANDOVER_BACKLOG);
+    }
+
+    /**
+     * Hands more clients over; to be called after each {@link #TICK}. If all left at once, most would find mfsmaster's
+     * listen backlog full, and wait for seconds.
+     *
+     * @param backlog the number of connections in that backlog
+     */
+    public void handOver(int backlog, long now) {
+        if (backlog < HANDOVER_BACKLOG) {
+            release(HANDOVER_BACKLOG - backlog);
+            releasedAt = now;
+        }
+        List.copyOf(leaving).forEach(client -> advanceHandover(client, now));
+    }
+
+    private void release(int count) {
+        for (int i = 0; i < count && !staying.isEmpty(); i++) {
+            leaving.add(staying.removeFirst());
+        }
     }
 
     /** Sets the current {@link RegistrationPacer#turn}; empty while registration is not paced. */
@@ -438,6 +511,7 @@ public final class RecoveryPolicy {
         client.endpoint.toClient(reply);
         if (client.isRegistered()) {
             registeredTotal++;
+            connectionsBySession.merge(client.session(), 1, Integer::sum);
             absentReaders.remove(client.session());
             if (client.isReadOnly() != isReadOnly(client.session())
                     && readOnlyBySession.size() < Sessions.MAX_SESSIONS) {
@@ -547,7 +621,6 @@ public final class RecoveryPolicy {
         long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         locks.answered(request, slot);
         inheritedLocks.answered(request, slot, granted != 0, now);
-        boolean othersWait = scheduler.isContended(slot);
         boolean premature = Messages.isPremature(reply);
         boolean querying = premature && chunkRepair.starts(request, reply, now);
         if (premature && !request.attempts.isFinal()) {
@@ -568,8 +641,8 @@ public final class RecoveryPolicy {
             }
             deliver(request, reply);
         }
-        if (othersWait && granted == 0) {
-            scheduler.forwardDelayed(now);
+        if (granted == 0) {
+            scheduler.forwardDelayed(slot, now);
         }
     }
 
@@ -585,9 +658,7 @@ public final class RecoveryPolicy {
         }
         forget(end, now);
         end.client.endpoint.toClient(reply);
-        if (held.or(() -> end.slot).filter(scheduler::isContended).isPresent()) {
-            scheduler.forwardDelayed(now);
-        }
+        held.or(() -> end.slot).ifPresent(slot -> scheduler.forwardDelayed(slot, now));
     }
 
     private static void deliver(Request request, Packet reply) {
@@ -614,22 +685,20 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Unlocks a chunk through any session that may write. The master does not check which session ends a write
-     * (fs_writeend).
+     * Unlocks the next due chunk through this client, if it may write. The master does not check which session ends a
+     * write (fs_writeend).
      */
-    private void unlock(InheritedLocks.Lock lock) {
-        clients.stream()
-                .filter(client -> client.isRegistered()
-                        && !client.isReadOnly()
-                        && client.mayUnlock
-                        && !unlocksInFlight.containsKey(client))
-                .findFirst()
-                .ifPresent(client -> {
-                    long chunkId = lock.write.chunkId();
-                    unlocksInFlight.put(client, chunkId);
-                    inheritedLocks.ending(chunkId, true);
-                    client.endpoint.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
-                });
+    private void unlockNext(Client client) {
+        boolean usable = client.isRegistered() && !client.isReadOnly() && client.mayUnlock;
+        while (usable && !dueUnlocks.isEmpty() && !unlocksInFlight.containsKey(client)) {
+            InheritedLocks.Lock lock = dueUnlocks.remove();
+            if (inheritedLocks.mayUnlock(lock)) {
+                long chunkId = lock.write.chunkId();
+                unlocksInFlight.put(client, chunkId);
+                inheritedLocks.ending(chunkId, true);
+                client.endpoint.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
+            }
+        }
     }
 
     private void onUnlockReply(Client client, Packet reply, long now) {
@@ -638,14 +707,17 @@ public final class RecoveryPolicy {
                 client.mayUnlock = false;
                 inheritedLocks.ending(chunkId, false);
             } else {
+                Optional<Slot> slot = inheritedLocks.slotOf(chunkId);
                 inheritedLocks.unlocked(chunkId);
-                scheduler.forwardDelayed(now);
+                slot.ifPresent(unlocked -> scheduler.forwardDelayed(unlocked, now));
+                unlockNext(client);
             }
         });
     }
 
     private void advanceHandover(Client client, long now) {
         if (client.advanceHandover(now)) {
+            leaving.remove(client);
             client.requests().forEach(request -> forget(request, now));
             locks.handedOver(client.session(), now);
             scheduler.handedOver(client.session(), now);

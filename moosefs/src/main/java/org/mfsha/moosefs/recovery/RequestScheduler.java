@@ -8,9 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -40,6 +42,17 @@ final class RequestScheduler {
      */
     static final int MAX_WAITING_APPENDS = 7;
 
+    /** The conditions of a session for which requests for its open files may have to wait. */
+    private enum Opener {
+        DISCONNECTED,
+        NOT_CARRIED_OVER,
+        PENDING,
+        PENDING_AND_PRESENT,
+        PENDING_AND_AWAITED
+    }
+
+    private record BlockedFile(long inode, Opener cause) {}
+
     final SnapshotReads snapshotReads = new SnapshotReads();
     final OvertakenWrites overtaken;
 
@@ -52,7 +65,13 @@ final class RequestScheduler {
     private final MissedInvalidations invalidations;
     private final ResentRequests resent;
     private final Set<Request> delayed = new LinkedHashSet<>();
-    private final Set<Slot> contended = new HashSet<>();
+
+    /** The delayed requests by chunk. Until the next tick, it may include some that are no longer delayed. */
+    private final Map<Slot, Set<Request>> contended = new HashMap<>();
+
+    /** The files that {@link #hasOpener} need not search again before the next tick. */
+    private final Set<BlockedFile> blocked = new HashSet<>();
+
     private final Map<Long, Long> reconnectingUntil = new HashMap<>();
     private final Map<Long, AppendRisks.File> filesAtRisk = new LinkedHashMap<>();
     private Registration.Progress registration = Registration.Progress.NONE;
@@ -109,6 +128,8 @@ final class RequestScheduler {
     /** Queues a request whose reply the proxy has discarded. It does not count towards {@link #delayedTotal}. */
     void requeue(Request request) {
         delayed.add(request);
+        request.slot.ifPresent(slot ->
+                contended.computeIfAbsent(slot, _ -> new LinkedHashSet<>()).add(request));
     }
 
     void remove(Request request) {
@@ -126,11 +147,6 @@ final class RequestScheduler {
 
     Registration.Progress registration() {
         return registration;
-    }
-
-    /** Returns whether a delayed request may be waiting for the chunk. */
-    boolean isContended(Slot slot) {
-        return contended.contains(slot);
     }
 
     int delayedRequests() {
@@ -212,9 +228,32 @@ final class RequestScheduler {
 
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
-                || inherited
-                        .readersOf(Messages.inode(request.packet))
-                        .allMatch(session -> sessions.isConnected(session) || sessions.hasDeparted(session));
+                || !hasOpener(Messages.inode(request.packet), Opener.DISCONNECTED, now);
+    }
+
+    /**
+     * Returns whether a session in this condition has the file open. That is then assumed until the next tick, because
+     * thousands of requests may wait for one file with thousands of openers.
+     */
+    private boolean hasOpener(long inode, Opener condition, long now) {
+        var file = new BlockedFile(inode, condition);
+        Stream<Long> openers = condition == Opener.DISCONNECTED ? inherited.readersOf(inode) : inherited.openers(inode);
+        if (!blocked.contains(file) && openers.anyMatch(session -> blocks(session, file, now))) {
+            blocked.add(file);
+        }
+        return blocked.contains(file);
+    }
+
+    private boolean blocks(long session, BlockedFile file, long now) {
+        return switch (file.cause) {
+            case DISCONNECTED -> !sessions.isConnected(session) && !sessions.hasDeparted(session);
+            case NOT_CARRIED_OVER -> !carriedOver.contains(session);
+            case PENDING -> sessions.isPending(session, now);
+            case PENDING_AND_PRESENT -> sessions.isPending(session, now) && !overtaken.isAbsent(session);
+            case PENDING_AND_AWAITED ->
+                sessions.isPending(session, now)
+                        && (!sessions.hasDeparted(session) || !overtaken.hasRoomFor(file.inode));
+        };
     }
 
     void reservationsCarriedOver(Set<Long> ofSessions) {
@@ -224,7 +263,7 @@ final class RequestScheduler {
 
     /** Returns whether the master knows every offset in the file that the previous master reserved. */
     boolean hasAllReservations(long inode) {
-        return !carriedOver.isEmpty() && carriedOver.containsAll(inherited.openers(inode));
+        return !carriedOver.isEmpty() && !hasOpener(inode, Opener.NOT_CARRIED_OVER, startedAt);
     }
 
     private void recordIfTimedOut(long inode, long appender, long now) {
@@ -233,13 +272,13 @@ final class RequestScheduler {
                 && (overtaken.wasAppendedEarly(inode)
                         || inheritedLocks.hasTimedOut(inode, now)
                         || bufferedWrites.hasTimedOut(inode)
-                        || inherited.openers(inode).stream().anyMatch(session -> isAbsent(session, now)))) {
+                        || inherited.openers(inode).anyMatch(session -> isAbsent(session, now)))) {
             // Chooses the session to name in the report. A mount that has been absent since the takeover is the most
             // likely to have lost appends, followed by a connected mount other than the appender.
             Comparator<Long> likelihood = Comparator.<Long, Boolean>comparing(sessions::hasDeparted)
                     .thenComparing(sessions::isConnected)
                     .thenComparing(session -> session == appender);
-            recordRisk(inode, inherited.openers(inode).stream().min(likelihood).orElse(appender));
+            recordRisk(inode, inherited.openers(inode).min(likelihood).orElse(appender));
         }
     }
 
@@ -287,10 +326,8 @@ final class RequestScheduler {
                 && !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions)
-                && inherited.openers(inode).stream()
-                        .allMatch(session -> overtaken.isAbsent(session) || !sessions.isPending(session, now))
-                && (request.client.delayedAppends() > MAX_WAITING_APPENDS
-                        || inherited.openers(inode).stream().noneMatch(session -> sessions.isPending(session, now)));
+                && !hasOpener(inode, Opener.PENDING_AND_PRESENT, now)
+                && (request.client.delayedAppends() > MAX_WAITING_APPENDS || !hasOpener(inode, Opener.PENDING, now));
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */
@@ -299,29 +336,36 @@ final class RequestScheduler {
         return !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && !inheritedLocks.delaysAppends(inode, sessions)
-                && inherited.openers(inode).stream()
-                        .filter(session -> !sessions.hasDeparted(session) || !overtaken.hasRoomFor(inode))
-                        .noneMatch(session -> sessions.isPending(session, now));
+                && !hasOpener(inode, Opener.PENDING_AND_AWAITED, now);
     }
 
     private void delay(Request request) {
         if (request.attempts.delay()) {
             delayedTotal++;
         }
-        delayed.add(request);
-        request.slot.ifPresent(contended::add);
+        requeue(request);
     }
 
     /** Forwards the delayed requests that need not wait any longer. */
     void forwardDelayed(long now) {
         contended.clear();
-        for (Request request : List.copyOf(delayed)) {
-            if (admits(request, now)) {
-                delayed.remove(request);
-                forward(request, now);
-            } else {
-                request.slot.ifPresent(contended::add);
-            }
+        blocked.clear();
+        List.copyOf(delayed).forEach(request -> reconsider(request, now));
+    }
+
+    /** Forwards the delayed requests for one chunk that need not wait any longer. */
+    void forwardDelayed(Slot slot, long now) {
+        Objects.requireNonNullElse(contended.remove(slot), Set.<Request>of()).stream()
+                .filter(delayed::contains)
+                .forEach(request -> reconsider(request, now));
+    }
+
+    private void reconsider(Request request, long now) {
+        if (admits(request, now)) {
+            delayed.remove(request);
+            forward(request, now);
+        } else {
+            requeue(request);
         }
     }
 

@@ -38,7 +38,8 @@ final class RolledBackWrites {
 
     void add(RolledBack rolledBack) {
         ChunkOperation operation = rolledBack.operation();
-        var write = new Write(rolledBack, new HashSet<>(inherited.openers(operation.inode())));
+        var write = new Write(
+                rolledBack, new HashSet<>(inherited.openers(operation.inode()).toList()));
         byChunk.put(operation.chunk(), write);
         bySlot.put(new Slot(operation.inode(), operation.index()), write);
     }
@@ -86,7 +87,7 @@ final class RolledBackWrites {
         }
         return byChunk.values().stream()
                 .filter(write -> write.rolledBack.mayExist() && !write.possibleWriters.isEmpty())
-                .map(write -> "one of sessions " + write.possibleWriters + " to end its write to "
+                .map(write -> SessionSet.describe(write.possibleWriters) + " to end its write to "
                         + write.rolledBack.operation().describe() + ", which was rolled back");
     }
 }

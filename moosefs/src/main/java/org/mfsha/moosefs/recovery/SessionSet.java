@@ -4,28 +4,44 @@ import java.util.AbstractSet;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Iterator;
-import java.util.NoSuchElementException;
-import java.util.function.LongPredicate;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A subset of the previous master's sessions that can only shrink. It uses one bit per session, because each of
  * thousands of locks can have thousands of possible owners. Not thread-safe.
  */
 final class SessionSet extends AbstractSet<Long> {
+    private static final int MAX_LISTED = 8;
+
     private final long[] all;
-    private final BitSet members;
+    private final BitSet members = new BitSet();
 
     /** @param all the ids of all sessions in ascending order; not copied */
-    SessionSet(long[] all, LongPredicate isMember) {
+    SessionSet(long[] all, Stream<Long> members) {
         this.all = all;
-        this.members = new BitSet(all.length);
-        for (int i = 0; i < all.length; i++) {
-            members.set(i, isMember.test(all[i]));
-        }
+        members.forEach(session -> this.members.set(Arrays.binarySearch(all, session)));
     }
 
-    static SessionSet empty() {
-        return new SessionSet(new long[0], _ -> false);
+    SessionSet copy() {
+        var copy = new SessionSet(all, Stream.empty());
+        copy.members.or(members);
+        return copy;
+    }
+
+    /** Describes an unknown one of the sessions, in a text of bounded length. */
+    static String describe(Set<Long> sessions) {
+        return sessions.size() > MAX_LISTED ? "one of " + sessions.size() + " sessions" : "one of sessions " + sessions;
+    }
+
+    @Override
+    public void clear() {
+        members.clear();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return members.isEmpty();
     }
 
     @Override
@@ -45,27 +61,6 @@ final class SessionSet extends AbstractSet<Long> {
 
     @Override
     public Iterator<Long> iterator() {
-        return new Iterator<>() {
-            private int current = -1;
-
-            @Override
-            public boolean hasNext() {
-                return members.length() > current + 1;
-            }
-
-            @Override
-            public Long next() {
-                if (!hasNext()) {
-                    throw new NoSuchElementException();
-                }
-                current = members.nextSetBit(current + 1);
-                return all[current];
-            }
-
-            @Override
-            public void remove() {
-                members.clear(current);
-            }
-        };
+        return members.stream().mapToObj(index -> all[index]).iterator();
     }
 }

@@ -27,6 +27,9 @@ final class Sessions {
     private static final long STRAGGLER_TIMEOUT =
             MooseConstants.RECONNECT_INTERVAL.plusSeconds(1).toNanos();
 
+    /** For this long, a flood of connections can extend the wait for absent sessions. */
+    private static final long MAX_OVERLOAD = Duration.ofMinutes(1).toNanos();
+
     /** Bounds memory use while a client keeps creating sessions. A session that is dropped counts as not seen yet. */
     static final int MAX_SESSIONS = 32_768;
 
@@ -67,6 +70,7 @@ final class Sessions {
     /** The time of disconnection of each session that disconnected before the outage and has not reconnected. */
     private final Map<Long, Long> departedAt = new HashMap<>();
 
+    private final long overloadIgnoredAt;
     private long stragglersGoneAt;
     private Optional<Suspension> lastSuspension = Optional.empty();
 
@@ -75,6 +79,15 @@ final class Sessions {
         absent.disconnectedAt = now - outage.toNanos();
         absent.goneAt = now + RECONNECT_TIMEOUT;
         stragglersGoneAt = now + STRAGGLER_TIMEOUT;
+        overloadIgnoredAt = now + MAX_OVERLOAD;
+    }
+
+    /** Gives the absent sessions time for another attempt, because the proxy may have turned one of them away. */
+    void turnedAway(long now) {
+        if (now - overloadIgnoredAt < 0 && now - absent.goneAt < 0) {
+            stragglersGoneAt = now + STRAGGLER_TIMEOUT + RECONNECT_INTERVAL;
+            absent.goneAt = Math.max(absent.goneAt, stragglersGoneAt);
+        }
     }
 
     /**
@@ -233,16 +246,15 @@ final class Sessions {
 
     /** Returns whether the session is presumed dead only because it has not reconnected in time. */
     boolean hasTimedOut(long id, long now) {
-        return isGone(id, now) && !hasUnmounted(id) && !hasDeparted(id);
-    }
-
-    boolean hasUnmounted(long id) {
-        return get(id).unmounted;
+        return isGone(id, now) && !get(id).unmounted && !hasDeparted(id);
     }
 
     /** Returns whether the session is presumed dead. */
     boolean isGone(long id, long now) {
-        return !isConnected(id) && now - get(id).goneAt >= 0;
+        Session session = get(id);
+        // A mount that gave up just before the reply to its registration may be turned away like any other.
+        boolean mayBeTurnedAway = !session.unmounted && !haveHadTimeToReconnect(now);
+        return !session.connected && now - session.goneAt >= 0 && !mayBeTurnedAway;
     }
 
     /**

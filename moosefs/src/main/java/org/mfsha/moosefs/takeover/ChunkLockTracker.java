@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +61,7 @@ final class ChunkLockTracker implements Tracker {
 
     private static final int MAX_UNLOCKS = 50_000;
 
-    static final int MAX_LOCKS = 8_192;
+    static final int MAX_LOCKS = 16_384;
 
     /** No chunk has this id. */
     private static final long UNTRACKED_CHUNKS = 0;
@@ -75,6 +77,11 @@ final class ChunkLockTracker implements Tracker {
     private final LinkedHashMap<Long, ChunkLock> locks = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<RecentWrite, WriteEnd> ends = new LinkedHashMap<>(); // oldest first
     private final LinkedHashMap<Long, Long> unlockedAtSeconds = new LinkedHashMap<>(); // by chunk, oldest first
+    /** The locks with the cause WRITE, by position. An entry must not take longer if many chunks are locked. */
+    private final NavigableSet<ChunkLock> unshared = new TreeSet<>(Comparator.comparingLong(ChunkLock::inode)
+            .thenComparingLong(ChunkLock::index)
+            .thenComparingLong(ChunkLock::chunkId));
+
     private final OpenInodes openInodes;
 
     /**
@@ -127,12 +134,12 @@ final class ChunkLockTracker implements Tracker {
             case WRITE -> lock(entry, ChunkLock.Cause.WRITE);
             case TRUNCATE -> lock(entry, ChunkLock.Cause.TRUNCATE);
             case UNLOCK -> {
-                recordWriteEnd(locks.remove(entry.number(0)), entry.timestampSeconds());
+                recordWriteEnd(remove(entry.number(0)), entry.timestampSeconds());
                 recordUnlock(entry.number(0), entry.timestampSeconds());
             }
             case DELETE -> remove(entry.number(0));
             case ROLL_BACK -> remove(entry.number(3));
-            case SHARE -> locks.replaceAll((_, lock) -> markShared(lock));
+            case SHARE -> markShared(unshared);
             case SET_LENGTH -> {
                 onLengthChanged(entry.number(0), entry.number(1));
                 lastLengthInode = entry.number(0);
@@ -159,13 +166,15 @@ final class ChunkLockTracker implements Tracker {
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
         locks.replaceAll((_, lock) -> withCause(ChunkLock.Cause.UNKNOWN, lock));
+        unshared.clear();
         unlockedAtSeconds.clear();
         sawUnknownEntry = true;
     }
 
-    private void remove(long chunkId) {
-        locks.remove(chunkId);
+    private @Nullable ChunkLock remove(long chunkId) {
         unlockedAtSeconds.remove(chunkId);
+        Optional.ofNullable(locks.get(chunkId)).ifPresent(unshared::remove);
+        return locks.remove(chunkId);
     }
 
     private void recordUnlock(long chunkId, long seconds) {
@@ -273,14 +282,9 @@ final class ChunkLockTracker implements Tracker {
         return openInodes;
     }
 
-    /** Returns whether all open files are tracked, so that {@link #sessionsHolding} is exact. */
+    /** Returns whether all open files are tracked, so that {@link #openInodes} is exact. */
     boolean hasAllOpenFiles() {
         return openInodes.isComplete() && !sawUnknownEntry;
-    }
-
-    /** Returns the number of sessions that are known to have the inode open. */
-    int sessionsHolding(long inode) {
-        return openInodes.sessionsHolding(inode);
     }
 
     /** Returns whether an open file was omitted because of the memory limit. Thread-safe. */
@@ -302,7 +306,11 @@ final class ChunkLockTracker implements Tracker {
 
     private void add(ChunkLock lock) {
         locks.put(lock.chunkId(), lock);
+        if (lock.cause() == ChunkLock.Cause.WRITE) {
+            unshared.add(lock);
+        }
         if (locks.size() > MAX_LOCKS) {
+            unshared.remove(locks.firstEntry().getValue());
             long until = Math.max(
                     locks.pollFirstEntry().getValue().lockedUntilSeconds(),
                     untracked.map(ChunkLock::lockedUntilSeconds).orElse(0L));
@@ -310,8 +318,10 @@ final class ChunkLockTracker implements Tracker {
         }
     }
 
-    private static ChunkLock markShared(ChunkLock lock) {
-        return lock.cause() == ChunkLock.Cause.WRITE ? withCause(ChunkLock.Cause.SHARED_WRITE, lock) : lock;
+    /** @param selection a view of {@link #unshared} */
+    private void markShared(Set<ChunkLock> selection) {
+        selection.forEach(lock -> locks.replace(lock.chunkId(), withCause(ChunkLock.Cause.SHARED_WRITE, lock)));
+        selection.clear();
     }
 
     private static ChunkLock withCause(ChunkLock.Cause cause, ChunkLock lock) {
@@ -322,17 +332,18 @@ final class ChunkLockTracker implements Tracker {
      * Marks the write locks on chunks beyond a file's new length, because those chunks no longer belong to the file.
      */
     private void onLengthChanged(long inode, long length) {
-        locks.replaceAll((_, lock) ->
-                lock.inode() == inode && lock.index() * MooseConstants.CHUNK_BYTES >= length ? markShared(lock) : lock);
+        long index = Math.ceilDiv(length, MooseConstants.CHUNK_BYTES);
+        markShared(unshared.subSet(
+                new ChunkLock(Long.MIN_VALUE, ChunkLock.Cause.WRITE, inode, index, 0),
+                new ChunkLock(0, ChunkLock.Cause.WRITE, inode, Long.MAX_VALUE, 0)));
     }
 
     private void removeExpired(long nowSeconds) {
         if (untracked.isPresent() && untracked.get().lockedUntilSeconds() < nowSeconds) {
             untracked = Optional.empty();
         }
-        Iterator<ChunkLock> oldest = locks.values().iterator();
-        while (oldest.hasNext() && oldest.next().lockedUntilSeconds() < nowSeconds) {
-            oldest.remove();
+        while (!locks.isEmpty() && locks.firstEntry().getValue().lockedUntilSeconds() < nowSeconds) {
+            unshared.remove(locks.pollFirstEntry().getValue());
         }
     }
 }

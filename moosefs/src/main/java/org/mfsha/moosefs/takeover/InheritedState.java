@@ -45,11 +45,6 @@ public final class InheritedState {
         public boolean isLocated() {
             return inode != 0;
         }
-
-        /** Returns whether this may be a write to the given file. */
-        public boolean mayAffect(long file) {
-            return !isLocated() || inode == file;
-        }
     }
 
     /**
@@ -79,6 +74,16 @@ public final class InheritedState {
     public interface OpenFiles {
         /** Returns whether the session may have the inode open. Runs in constant time. */
         boolean isOpen(long session, long inode);
+
+        /** Returns those of the given sessions that may have the inode open. */
+        default Stream<Long> openers(long inode, Set<Long> among) {
+            return among.stream().filter(session -> isOpen(session, inode));
+        }
+
+        /** Returns those of the given inodes that the session may have open. */
+        default Stream<Long> filesOf(long session, Set<Long> among) {
+            return among.stream().filter(inode -> isOpen(session, inode));
+        }
     }
 
     private final List<OpenWrite> writes;
@@ -166,7 +171,12 @@ public final class InheritedState {
 
     /** Returns the sessions that may have cached this file. They include the read-only ones. */
     public Stream<Long> readersOf(long inode) {
-        return readers.stream().filter(session -> mayCache(session, inode));
+        return openFiles.openers(inode, readers);
+    }
+
+    /** Returns those of the given files that the session may have cached. */
+    public Stream<Long> cachedBy(long session, Set<Long> inodes) {
+        return readers.contains(session) ? openFiles.filesOf(session, inodes) : Stream.empty();
     }
 
     /** Returns whether the session is one of {@link #readersOf} the file. */
@@ -198,8 +208,8 @@ public final class InheritedState {
      * Returns the writable sessions that may have this file open. A mount reports a file as open for some minutes
      * after closing it.
      */
-    public Set<Long> openers(long inode) {
-        return sessions.stream().filter(session -> isOpen(session, inode)).collect(Collectors.toSet());
+    public Stream<Long> openers(long inode) {
+        return openFiles.openers(inode, sessions);
     }
 
     /** Returns whether the session is one of the file's {@link #openers}. */
@@ -207,11 +217,13 @@ public final class InheritedState {
         return sessions.contains(session) && openFiles.isOpen(session, inode);
     }
 
-    /** Returns whether one of the {@link #sessions} may hold the lock of this write. */
-    public boolean mayOwn(long session, OpenWrite write) {
-        return !write.isLocated()
-                || (isOpen(session, write.inode())
-                        && write.grantedSeconds() <= absentAfter.getOrDefault(session, Long.MAX_VALUE));
+    /** Returns the sessions that may hold the lock of this write. */
+    public Stream<Long> possibleOwners(OpenWrite write) {
+        if (!write.isLocated()) {
+            return sessions.stream();
+        }
+        return openers(write.inode())
+                .filter(session -> write.grantedSeconds() <= absentAfter.getOrDefault(session, Long.MAX_VALUE));
     }
 
     /** Returns the chunks that were written in the last few seconds or are still being written, oldest first. */

@@ -5,8 +5,10 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.layout.Hash;
 
@@ -14,7 +16,7 @@ import org.mfsha.moosefs.layout.Hash;
  * Records which files each session has open. It mirrors the master's table (openfiles.c), which may hold millions of
  * pairs, and uses 5 to 6 bytes per pair while it grows. Not thread-safe.
  */
-final class OpenInodes {
+final class OpenInodes implements InheritedState.OpenFiles {
     /** Sufficient for five million open files; see the memory budget in docs/design/safety.md. */
     private static final long MAX_BYTES = 32 << 20;
 
@@ -38,6 +40,10 @@ final class OpenInodes {
      */
     private static final long SEED = new SecureRandom().nextLong();
 
+    /** With no more sessions, visiting all of them is faster than building an {@link OpenerIndex}. */
+    private static final int FEW_SESSIONS = 64;
+
+    private Optional<OpenerIndex> openerIndex = Optional.empty();
     private final Map<Long, Session> sessions = new HashMap<>();
     private long sizeBytes;
     private boolean complete = true;
@@ -48,6 +54,8 @@ final class OpenInodes {
      * slot.
      */
     private static final class Session {
+        static final Session NONE = new Session();
+
         final int[][] tables = new int[TABLES][];
         final int[] counts = new int[TABLES];
 
@@ -85,6 +93,7 @@ final class OpenInodes {
      * @return false if the pair was not recorded because a memory limit has been reached
      */
     boolean open(long session, long inode) {
+        openerIndex = Optional.empty();
         boolean recorded = add(session, inode);
         if (!recorded) {
             complete = false;
@@ -152,37 +161,62 @@ final class OpenInodes {
         }
     }
 
-    int sessionsHolding(long inode) {
-        int count = 0;
-        for (Session files : sessions.values()) {
-            count += files.contains(inode) ? 1 : 0;
+    /** Returns the number of sessions that have the file open, or the limit if that is lower. */
+    int sessionsHolding(long inode, int limit) {
+        return (int) openers(inode, sessions.keySet()).limit(limit).count();
+    }
+
+    /** {@inheritDoc} The first call after a file has been opened may visit all open files. */
+    @Override
+    public Stream<Long> openers(long inode, Set<Long> among) {
+        if (openerIndex.isEmpty() && sessions.size() > FEW_SESSIONS) {
+            int files = sessions.keySet().stream().mapToInt(this::fileCount).sum();
+            openerIndex = Optional.of(new OpenerIndex(this, files));
         }
-        return count;
+        return openerIndex
+                .map(index -> index.candidates(inode).filter(among::contains))
+                .orElseGet(among::stream)
+                .filter(session -> isOpen(session, inode));
+    }
+
+    @Override
+    public Stream<Long> filesOf(long session, Set<Long> among) {
+        if (fileCount(session) >= among.size()) {
+            return InheritedState.OpenFiles.super.filesOf(session, among);
+        }
+        Stream.Builder<Long> files = Stream.builder();
+        forEach(session, files::add);
+        return files.build().filter(among::contains);
     }
 
     /** Passes each open inode to the action, once for each session that has it open. */
     void forEach(LongConsumer action) {
-        for (Session files : sessions.values()) {
-            for (int[] table : files.tables) {
-                for (int slot = 0; table != null && slot < table.length; slot++) {
-                    if (table[slot] != 0) {
-                        action.accept(Integer.toUnsignedLong(table[slot]));
-                    }
+        sessions.keySet().forEach(session -> forEach(session, action));
+    }
+
+    void forEach(long session, LongConsumer action) {
+        for (int[] table : sessions.getOrDefault(session, Session.NONE).tables) {
+            for (int slot = 0; table != null && slot < table.length; slot++) {
+                if (table[slot] != 0) {
+                    action.accept(Integer.toUnsignedLong(table[slot]));
                 }
             }
         }
     }
 
-    /** Returns whether the session has the inode open. */
-    boolean isOpen(long session, long inode) {
-        Session files = sessions.get(session);
-        return files != null && files.contains(inode);
+    @Override
+    public boolean isOpen(long session, long inode) {
+        return sessions.getOrDefault(session, Session.NONE).contains(inode);
     }
 
     /** Returns whether the session has any file open. */
     boolean hasFiles(long session) {
-        Session files = sessions.get(session);
-        return files != null && Arrays.stream(files.counts).anyMatch(count -> count > 0);
+        return fileCount(session) > 0;
+    }
+
+    private int fileCount(long session) {
+        return Arrays.stream(sessions.getOrDefault(session, Session.NONE).counts)
+                .sum();
     }
 
     /** Returns the existing sessions that have opened a file at some time. */
@@ -242,7 +276,7 @@ final class OpenInodes {
     }
 
     /** Returns 32 bits. */
-    private static long hash(int inode) {
+    static long hash(int inode) {
         return Hash.mix(inode ^ SEED) >>> Integer.SIZE;
     }
 }

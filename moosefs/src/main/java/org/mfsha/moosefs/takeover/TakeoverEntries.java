@@ -284,7 +284,7 @@ public final class TakeoverEntries implements AutoCloseable {
         List<ChunkOperation> unfinished = operations.operations();
         Set<Long> open = unfinished.stream()
                 .map(ChunkOperation::inode)
-                .filter(inode -> locks.hasAllOpenFiles() && locks.sessionsHolding(inode) > 0)
+                .filter(inode -> locks.hasAllOpenFiles() && locks.openInodes().sessionsHolding(inode, 1) > 0)
                 .collect(Collectors.toSet());
         boolean canFailWrites = proxied && !lost.mayHaveReachedClients();
         return new ChunkOperationCheck(
@@ -330,7 +330,8 @@ public final class TakeoverEntries implements AutoCloseable {
             }
             boolean unlock = switch (lock.cause()) {
                 case TRUNCATE -> true;
-                case WRITE -> locks.hasAllOpenFiles() && locks.sessionsHolding(lock.inode()) <= (proxied ? 0 : 1);
+                case WRITE ->
+                    locks.hasAllOpenFiles() && locks.openInodes().sessionsHolding(lock.inode(), 2) <= (proxied ? 0 : 1);
                 case SHARED_WRITE, UNKNOWN -> false;
             };
             if (unlock) {
@@ -393,7 +394,7 @@ public final class TakeoverEntries implements AutoCloseable {
                         writes,
                         recent,
                         awaited,
-                        exact ? open::isOpen : (_, _) -> true,
+                        exact ? open : (_, _) -> true,
                         creations.inodes(sessions),
                         changes.changes(sessions),
                         locks.sleepingWrites(lastSeconds))

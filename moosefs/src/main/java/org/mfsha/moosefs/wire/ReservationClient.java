@@ -197,22 +197,36 @@ public final class ReservationClient {
         }
         mounts.sort(Comparator.comparing(Mount::connected).thenComparingLong(Mount::openFiles));
         long budget = AppendReservations.MAX_FILES;
+        // Small sessions are read together, because mfsmaster visits all its connections for each round trip.
+        List<Long> batch = new ArrayList<>();
+        long batchFiles = 0;
         for (Mount mount : mounts) {
+            if (batchFiles + mount.openFiles > BATCH) {
+                readSessions(channel, batch);
+                batch.clear();
+                batchFiles = 0;
+            }
             if (mount.openFiles <= budget) {
                 budget -= mount.openFiles;
-                readSession(channel, mount.session.id());
+                batchFiles += mount.openFiles;
+                batch.add(mount.session.id());
             }
         }
+        readSessions(channel, batch);
     }
 
-    private void readSession(PacketChannel channel, long session) throws IOException {
-        PayloadReader inodes = request(
-                channel,
-                LIST_OPEN_FILES,
-                ByteBuffer.allocate(4).putInt((int) session).array());
+    private void readSessions(PacketChannel channel, List<Long> sessions) throws IOException {
+        channel.sendAll(sessions.stream()
+                .map(id -> new Packet(
+                        LIST_OPEN_FILES,
+                        ByteBuffer.allocate(4).putInt(id.intValue()).array()))
+                .toList());
         List<Long> all = new ArrayList<>();
-        while (inodes.remaining() > 0) {
-            all.add(inodes.u32());
+        for (int i = 0; i < sessions.size(); i++) {
+            PayloadReader inodes = receive(channel, LIST_OPEN_FILES);
+            while (inodes.remaining() > 0) {
+                all.add(inodes.u32());
+            }
         }
         // Consecutive queries then search the same list of the master's table, which stays in the CPU's cache.
         all.sort(Comparator.comparingLong(inode -> inode % HASH_LISTS));
@@ -225,7 +239,7 @@ public final class ReservationClient {
                         .ifPresent(file -> found.put(inode, file));
             }
         }
-        completeSessions.add(session);
+        completeSessions.addAll(sessions);
     }
 
     private MooseVersion version(PacketChannel channel) throws IOException {

@@ -421,4 +421,23 @@ final class AppendReservationTest {
 
         late.assertDelayed(reserve(1, FILE));
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void appendWaitsForAMountThatTheProxyMayHaveTurnedAwayButOnlyForAMinute(boolean gaveUpBeforeTheReply) {
+        var site = new Scenario(Map.of(5L, Set.of(1L, 2L)));
+        Scenario.Mount appender = site.reconnect(1);
+        appender.assertDelayed(ClientPackets.reserve(1, 5));
+
+        if (gaveUpBeforeTheReply) {
+            site.policy.close(site.reconnect(2).client, site.now);
+        }
+        int seconds = 0;
+        for (; appender.toMaster.isEmpty() && seconds < 100; seconds++) {
+            site.policy.turnedAway(site.now);
+            site.advance(1_000);
+        }
+
+        assertThat(seconds).isBetween(60, 65);
+    }
 }

@@ -11,8 +11,10 @@ import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
 import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
 import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.wire.Packet;
@@ -312,5 +314,34 @@ final class HandoverTest {
         late.assertDelivered(status(436, 1, 0));
 
         assertThat(switched.policy.isRecovered(switched.now)).isTrue();
+    }
+
+    @Test
+    void handsOverOnlyAsManyClientsAsTheMastersBacklogHasRoomFor() {
+        var site = new Scenario(Map.of());
+        List<Scenario.Mount> mounts =
+                LongStream.rangeClosed(1, 100).mapToObj(site::reconnect).toList();
+        int room = RecoveryPolicy.HANDOVER_BACKLOG;
+        site.policy.startHandover();
+
+        site.policy.handOver(room, site.now);
+        site.policy.handOver(100, site.now);
+        assertThat(mounts).filteredOn(each -> each.handedOver).hasSize(room);
+        mounts.getFirst().assertForwarded(ClientPackets.other(408, 1));
+
+        site.policy.handOver(room - 5, site.now);
+        assertThat(mounts).filteredOn(each -> each.handedOver).hasSize(room + 5);
+    }
+
+    @Test
+    void handsOverOnlyFiveClientsPerSecondWhileTheMastersBacklogIsFull() {
+        var site = new Scenario(Map.of());
+        List<Scenario.Mount> mounts =
+                LongStream.rangeClosed(1, 100).mapToObj(site::reconnect).toList();
+        site.policy.startHandover();
+
+        site.advance(2_000);
+
+        assertThat(mounts).filteredOn(each -> each.handedOver).hasSize(RecoveryPolicy.HANDOVER_BACKLOG + 10);
     }
 }

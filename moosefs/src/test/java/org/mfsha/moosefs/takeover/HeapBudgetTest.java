@@ -26,8 +26,8 @@ class HeapBudgetTest {
     private static final int MOUNTS = 1_000;
     private static final long NOW = 1_000;
 
-    /** The other rows of the budget: append reservations, the recovery or the background tasks, and the idle agent. */
-    private static final int RESERVED_MIB = 64 + 72 + 8;
+    /** The other rows of the budget: the index, append reservations, the recovery, and the idle agent. */
+    private static final int RESERVED_MIB = 18 + 64 + 72 + 8;
 
     @Test
     void twoReplicasTrackFiveMillionOpenFilesAndSurviveExceedingAllLimits(@TempDir Path directory) throws Exception {

@@ -3,25 +3,31 @@ package org.mfsha.moosefs.takeover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OpenInodesTest {
     private record Pair(long session, long inode) {}
 
-    @Test
-    void matchesReferenceSetAfterRandomOperations() {
+    @ParameterizedTest
+    @ValueSource(ints = {20, 200}) // The larger number uses an index.
+    void matchesReferenceSetAfterRandomOperations(int sessions) {
         var random = new Random(4);
         var inodes = new OpenInodes();
         Set<Pair> pairs = new HashSet<>();
         long firstSession = 1;
         for (int i = 0; i < 200_000; i++) {
-            var pair = new Pair(firstSession + random.nextInt(20), 1 + random.nextInt(2_000));
+            var pair = new Pair(firstSession + random.nextInt(sessions), 1 + random.nextInt(2_000));
             if (random.nextInt(10_000) == 0) {
                 long removedSession = firstSession++;
+                inodes.sessionsHolding(1, 1); // The index that this builds must not outlive later changes.
                 inodes.removeSession(removedSession);
                 pairs.removeIf(held -> held.session() == removedSession);
             } else if (random.nextInt(100) < 60) {
@@ -32,10 +38,10 @@ class OpenInodesTest {
                 pairs.remove(pair);
             }
         }
+        Map<Long, Long> holders = pairs.stream().collect(Collectors.groupingBy(Pair::inode, Collectors.counting()));
         for (long inode = 1; inode <= 2_000; inode++) {
-            long currentInode = inode;
-            assertThat(inodes.sessionsHolding(inode)).isEqualTo((int)
-                    pairs.stream().filter(pair -> pair.inode() == currentInode).count());
+            assertThat(inodes.sessionsHolding(inode, Integer.MAX_VALUE))
+                    .isEqualTo(holders.getOrDefault(inode, 0L).intValue());
         }
     }
 

@@ -225,10 +225,7 @@ class TakeoverEntriesTest {
                         "900|SESDISCONNECTED(4)")) // The clock has been set back.
                 .inherited();
 
-        assertThat(inherited.sessions())
-                .filteredOn(
-                        session -> inherited.mayOwn(session, inherited.writes().getFirst()))
-                .containsExactlyInAnyOrder(2L, 3L, 4L);
+        assertThat(inherited.possibleOwners(inherited.writes().getFirst())).containsExactlyInAnyOrder(2L, 3L, 4L);
     }
 
     @Test
@@ -237,7 +234,7 @@ class TakeoverEntriesTest {
                         sessions(1), "940|ACQUIRE(1,5)", "950|SESDISCONNECTED(1)", "985|WRITE(5,3,1,1):77"))
                 .inherited();
 
-        assertThat(inherited.mayOwn(1, inherited.writes().getFirst())).isTrue();
+        assertThat(inherited.possibleOwners(inherited.writes().getFirst())).containsExactly(1L);
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
@@ -48,6 +50,7 @@ final class LeaderProbe {
     static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
     private static final Logger LOG = System.getLogger(LeaderProbe.class.getName());
+    private static final Duration ADMISSION_TIME = Duration.ofMinutes(1);
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
     /**
@@ -229,7 +232,8 @@ final class LeaderProbe {
      * Requests mfsmaster's version. The chunkserver port gets only a handshake, because mfsmaster logs its connections.
      */
     private boolean query(InetSocketAddress endpoint, boolean isClientPort) throws BindException {
-        try (var socket = new Socket()) {
+        var socket = new Socket();
+        try (socket) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
@@ -244,8 +248,18 @@ final class LeaderProbe {
             throw e; // This is a local failure, which shows nothing about the leader.
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
-            return false;
+            // At a large site, the recovery proxy turns some connections away. The handshake then proves the path.
+            return socket.isConnected()
+                    && cluster.history()
+                            .last()
+                            .filter(LeaderProbe::mayBeAdmitting)
+                            .isPresent();
         }
+    }
+
+    private static boolean mayBeAdmitting(TakeoverRecord takeover) {
+        return takeover.recovery().isEmpty()
+                && takeover.startedAt().plus(ADMISSION_TIME).isAfter(Instant.now());
     }
 
     /** A failure does not make the leader unreachable, because mfsmaster has just replied. */

@@ -8,12 +8,14 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.agent.config.Host.AssignedAddress;
@@ -32,7 +34,7 @@ final class AbsentPeers {
     private static final Logger LOG = System.getLogger(AbsentPeers.class.getName());
 
     /**
-     * The delay before the first poll. It covers a client that missed the connection reset.
+     * The delay before the first report. It covers a client that missed the connection reset.
      */
     private static final Duration GRACE_PERIOD = MooseConstants.SILENCE_TIMEOUT.plusSeconds(5);
 
@@ -87,13 +89,13 @@ final class AbsentPeers {
 
     /** Polls until all peers have reconnected, the reporting period has ended, or the latch is released. */
     void run(CountDownLatch closed) {
-        long deadline = BootClock.nanos() + MAX_REPORT_DURATION.toNanos();
+        long start = BootClock.nanos();
         try {
-            Duration wait = GRACE_PERIOD;
-            while (!closed.await(wait.toMillis(), TimeUnit.MILLISECONDS)
-                    && BootClock.nanos() - deadline < 0
-                    && poll()) {
-                wait = INTERVAL;
+            // Early polls see the clients that are reconnecting for the handover at a later one.
+            boolean anyAbsent = true;
+            while (anyAbsent && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                long elapsed = BootClock.nanos() - start;
+                anyAbsent = elapsed < MAX_REPORT_DURATION.toNanos() && poll(elapsed >= GRACE_PERIOD.toNanos());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -102,7 +104,7 @@ final class AbsentPeers {
     }
 
     /** Returns whether any peer is still absent. */
-    synchronized boolean poll() {
+    synchronized boolean poll(boolean reports) {
         try {
             if (!absent.isEmpty()) {
                 removeReconnected(source.connected());
@@ -116,7 +118,7 @@ final class AbsentPeers {
         }
         List<String> names =
                 absent.stream().map(Peer::toString).distinct().sorted().toList();
-        Optional<String> current = absent.isEmpty()
+        Optional<String> current = absent.isEmpty() || !reports
                 ? Optional.empty()
                 : Optional.of("some hosts have not reconnected since the takeover: "
                         + String.join(", ", names.stream().limit(MAX_LISTED).toList())
@@ -127,24 +129,32 @@ final class AbsentPeers {
             LOG.log(Level.WARNING, current.get());
         }
         problem = current;
-        return current.isPresent();
+        return !absent.isEmpty();
     }
 
     private void removeReconnected(Collection<Peer> connected) {
         absent.removeAll(Set.copyOf(connected));
-        List<Peer> additional = new ArrayList<>(connected);
-        expected.forEach(additional::remove);
+        List<Peer> additional = without(connected, expected, peer -> peer);
         Map<String, List<Peer>> movable = absent.stream()
                 .filter(peer -> mayChange.test(peer.address()))
                 .collect(Collectors.groupingBy(Peer::kind));
         movable.forEach((kind, peers) -> {
             if (additional.stream().filter(peer -> peer.kind().equals(kind)).count() >= peers.size()) {
-                absent.removeAll(peers);
+                absent.removeAll(Set.copyOf(peers));
             }
         });
     }
 
     Optional<String> problem() {
         return problem;
+    }
+
+    /** Returns the elements that remain if each of {@code removed} takes away one with the same key. */
+    static <T> List<T> without(Collection<T> elements, Collection<T> removed, Function<T, Object> key) {
+        Map<Object, Integer> counts = new HashMap<>();
+        removed.forEach(element -> counts.merge(key.apply(element), 1, Integer::sum));
+        return elements.stream()
+                .filter(element -> counts.merge(key.apply(element), -1, Integer::sum) < 0)
+                .toList();
     }
 }

@@ -10,7 +10,7 @@ import org.mfsha.moosefs.wire.Packet;
  * until the stream ends. Not thread-safe.
  */
 final class Outbox {
-    private static final int INITIAL_BYTES = 512;
+    private static final int INITIAL_BYTES = 128;
 
     private ByteBuffer ready = ByteBuffer.allocate(INITIAL_BYTES);
     private ByteBuffer deferred = ByteBuffer.allocate(0);

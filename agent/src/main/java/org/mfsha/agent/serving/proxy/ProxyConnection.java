@@ -33,7 +33,7 @@ final class ProxyConnection implements Client.Endpoint {
     private static final int BACKPRESSURE_BYTES = 16 * 1024;
 
     /** The estimated heap size of an idle connection. */
-    private static final long IDLE_BYTES = 4_096;
+    private static final long IDLE_BYTES = 2_048;
 
     /** Allows for one retransmitted SYN, in case mfsmaster's listen backlog was full. */
     static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
@@ -43,6 +43,9 @@ final class ProxyConnection implements Client.Endpoint {
      * request that it would reply to.
      */
     private static final long ACCEPT_DELAY = Duration.ofMillis(50).toNanos();
+
+    /** A mount waits this long for the reply to its registration (mastercomm.c, fs_reconnect; 4.59.2). */
+    private static final long REGISTER_TIMEOUT = Duration.ofSeconds(1).toNanos();
 
     /** How long a half-closed connection is kept. Both the client and mfsmaster drop an idle connection after 10 s. */
     private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
@@ -63,6 +66,7 @@ final class ProxyConnection implements Client.Endpoint {
     private long now;
     private long deadline;
     private long sentToClientAt;
+    private long countedBytes;
     private boolean masterResponded;
     private boolean handedOver;
     private boolean closed;
@@ -229,7 +233,9 @@ final class ProxyConnection implements Client.Endpoint {
 
     /** Returns whether the upstream connection may still be waiting in mfsmaster's listen backlog. */
     boolean isConnecting(long time) {
-        return !masterResponded && time - openedAt < ACCEPT_DELAY;
+        return !closed
+                && !masterResponded
+                && time - openedAt < (state.isRegistering() ? REGISTER_TIMEOUT : ACCEPT_DELAY);
     }
 
     boolean isProxiedSession() {
@@ -251,6 +257,13 @@ final class ProxyConnection implements Client.Endpoint {
 
     boolean isClosed() {
         return closed;
+    }
+
+    /** Returns by how much {@link #retainedBytes} has grown since the last call. */
+    long takeGrowth() {
+        long before = countedBytes;
+        countedBytes = retainedBytes();
+        return countedBytes - before;
     }
 
     long retainedBytes() {

@@ -44,7 +44,7 @@ import org.mfsha.moosefs.recovery.ResendReport;
  */
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
-    private static final Duration TICK = Duration.ofMillis(5);
+    private static final Duration TICK = RecoveryPolicy.TICK;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
     private static final int MAX_REPORTED = 5;
     private static final int READ_BYTES = 16 * 1024;
@@ -53,7 +53,7 @@ final class ProxyLoop {
      * The maximum number of pending upstream connections. It is below mfsmaster's listen backlog of 100 (matoclserv.c),
      * because a dropped SYN would delay a client by a second.
      */
-    private static final int MAX_CONNECTING = 64;
+    static final int MAX_CONNECTING = 64;
 
     /** The memory limit for all connections together. Running out of heap would terminate the agent. */
     static final long MAX_RETAINED_BYTES = 48L << 20;
@@ -63,6 +63,12 @@ final class ProxyLoop {
 
     /** Bounds one round of accepts, in case a peer keeps connecting. */
     private static final int MAX_ACCEPTS = 256;
+
+    /** The file descriptors that are left for the rest of the agent and for a short {@link AcceptQueue}. */
+    private static final int SPARE_DESCRIPTORS = 4 * MAX_ACCEPTS;
+
+    /** If the connections' buffers grow by this much, their limit is checked before the next tick is due. */
+    private static final long MAX_UNCHECKED_BYTES = 4 << 20;
 
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
 
@@ -98,7 +104,8 @@ final class ProxyLoop {
     private final ProxySockets sockets;
     private final BooleanSupplier prepareMove;
     private final Supplier<CountDownLatch> movePort;
-    private final AcceptQueue accepted = new AcceptQueue(this::discard);
+    private final AcceptQueue<SocketChannel> accepted = new AcceptQueue<>(this::discard);
+    private final List<ProxyConnection> connecting = new ArrayList<>();
     private final CountDownLatch finished = new CountDownLatch(1);
     private final RecoveryPolicy policy;
     private final Pacing pacing;
@@ -127,7 +134,8 @@ final class ProxyLoop {
     private boolean failureLogged;
     private boolean evicted;
     private boolean handingOver;
-    private long connecting;
+    private int capacity;
+    private long grownBytes;
     private volatile Optional<String> waitingFor = Optional.empty();
     private long nextDescriptionAt;
     private long nextReportAt = BootClock.nanos() + REPORT_INTERVAL.toNanos();
@@ -137,7 +145,7 @@ final class ProxyLoop {
      *
      * @param prepareMove see {@link PortMove#prepare}
      * @param movePort see {@link PortMove#start}
-     * @param formerClients the address of each client connection of the previous master; empty if they are unknown
+     * @param formerClients the address of each client connection of the previous master; empty if some may be unknown
      */
     ProxyLoop(
             ProxySockets sockets,
@@ -264,7 +272,9 @@ final class ProxyLoop {
 
     private void relay(Selector selector) throws IOException {
         SelectionKey listening = sockets.listener().register(selector, SelectionKey.OP_ACCEPT);
+        capacity = Math.max(sockets.maxDescriptors() - SPARE_DESCRIPTORS, sockets.maxDescriptors() / 4) / 2;
         long nextTick = BootClock.nanos();
+        long nextStep = nextTick;
         while (!stopped && !(handingOver && connections.isEmpty())) {
             selector.select(TICK.toMillis());
             long now = BootClock.nanos();
@@ -275,15 +285,20 @@ final class ProxyLoop {
                 } else if (key.equals(listening) && key.isValid()) {
                     acceptAll(selector, now);
                 } else if (key.isValid()) {
-                    accepted.readable((SocketChannel) key.interestOps(0).channel());
+                    var channel = (SocketChannel) key.interestOps(0).channel();
+                    accepted.readable(channel, channel.socket().getInetAddress(), now);
                 }
             }
             selector.selectedKeys().clear();
-            connectAccepted(selector);
-            if (now - nextTick >= 0) {
-                nextTick = now + TICK.toNanos();
+            connectAccepted(selector, now);
+            if (now - nextTick >= 0 || isTickUrgent()) {
                 tick(selector, now);
                 ticks.release();
+                nextTick = BootClock.nanos() + policy.tickInterval().toNanos();
+            }
+            if (now - nextStep >= 0 && now - listenerClosedAt.orElse(now) > 0 && suspendedAt.isEmpty()) {
+                nextStep = now + TICK.toNanos();
+                continueHandover(now);
             }
             pacing.setDemand(policy.demand(now));
             if (listening.isValid()) {
@@ -292,9 +307,16 @@ final class ProxyLoop {
             while (!unflushed.isEmpty()) {
                 List<ProxyConnection> due = List.copyOf(unflushed);
                 unflushed.clear();
-                due.forEach(ProxyConnection::flush);
+                for (ProxyConnection connection : due) {
+                    connection.flush();
+                    grownBytes += connection.takeGrowth();
+                }
             }
         }
+    }
+
+    private boolean isTickUrgent() {
+        return grownBytes > MAX_UNCHECKED_BYTES || (suspended && suspendedAt.isEmpty()) || ticks.hasQueuedThreads();
     }
 
     /**
@@ -314,24 +336,35 @@ final class ProxyLoop {
         } catch (IOException e) {
             logConnectionFailure("accept a connection", e);
             acceptPaused = true;
+            accepted.turnedAway(now);
         }
     }
 
-    private void connectAccepted(Selector selector) {
-        for (boolean first = true; !movingPort && accepted.hasNext() && connecting < MAX_CONNECTING; first = false) {
+    private void connectAccepted(Selector selector, long now) throws IOException {
+        if (accepted.expire(2 * (capacity - connections.size() + MAX_ACCEPTS), now)) {
+            policy.turnedAway(now);
+        }
+        if (accepted.isStuck()) {
+            throw new IOException("it could not admit more than " + connections.size()
+                    + " connections. Raise the agent's limit of " + sockets.maxDescriptors()
+                    + " open files (LimitNOFILE) to at least 65536, and check the host's load");
+        }
+        connecting.removeIf(connection -> !connection.isConnecting(now));
+        int room = movingPort ? 0 : Math.min(MAX_CONNECTING - connecting.size(), capacity - connections.size());
+        for (int count = 0; count < room && accepted.hasNext(); count++) {
             SocketChannel downstream = accepted.next();
             InetAddress client = downstream.socket().getInetAddress();
-            connecting++;
             if (probedClients.size() < MIN_FAILED_PROBES && !probedClients.contains(client)) {
                 probedClients.add(client);
             }
             try {
-                if (first) {
+                if (count == 0) {
                     sockets.restoreRules(); // Otherwise mfsmaster might see another address, and apply its exports.
                 }
                 var connection = new ProxyConnection(
                         downstream, sockets.connectAs(client), selector, sockets, policy, unflushed::add);
                 connections.add(connection);
+                connecting.add(connection);
                 unflushed.add(connection);
             } catch (IOException e) {
                 logConnectionFailure("connect to mfsmaster for " + client.getHostAddress(), e);
@@ -361,9 +394,8 @@ final class ProxyLoop {
         if (pathFailure.isPresent()) {
             throw pathFailure.orElseThrow();
         }
-        connecting = 0;
+        grownBytes = 0;
         acceptPaused = false;
-        accepted.expire(now);
         for (ProxyConnection connection : connections) {
             countReconnection(connection);
             if (connection.hasConnectTimedOut(now)) {
@@ -372,8 +404,6 @@ final class ProxyLoop {
                 connection.close(false);
             } else if (connection.hasStoppedReading(now)) {
                 evict(connection, "it does not read its replies");
-            } else if (!connection.isClosed()) {
-                connecting += connection.isConnecting(now) ? 1 : 0;
             }
         }
         limitUnregistered();
@@ -393,9 +423,10 @@ final class ProxyLoop {
             suspendedAt = OptionalLong.empty();
             policy.updatePacing(pacing.turn());
             policy.tick(registration.get(), now);
-            if (!handingOver
-                    && (listenerClosedAt.isPresent() || (policy.isRecovered(now) && prepareMove.getAsBoolean()))) {
-                prepareHandover(selector, now);
+            if (listenerClosedAt.isEmpty() && policy.isRecovered(now) && prepareMove.getAsBoolean()) {
+                acceptAll(selector, now); // Closing the listener resets what is left in its backlog.
+                closeListener(selector);
+                listenerClosedAt = OptionalLong.of(now);
             }
             logPendingWork(now);
         }
@@ -493,16 +524,18 @@ final class ProxyLoop {
         connection.close(true);
     }
 
-    /** Takes the next step towards the handover, which starts when mfsmaster has the client port. */
-    private void prepareHandover(Selector selector, long now) throws IOException {
-        if (listenerClosedAt.isEmpty()) {
-            acceptAll(selector, now); // Closing the listener resets what is left in its backlog.
-            closeListener(selector);
-            listenerClosedAt = OptionalLong.of(now);
+    /** Takes the next step of the handover. Clients leave only when mfsmaster has the client port. */
+    private void continueHandover(long now) {
+        if (handingOver) {
+            try {
+                policy.handOver(sockets.masterBacklog(), now);
+            } catch (IOException e) {
+                logConnectionFailure("read mfsmaster's backlog, so the handover is slow", e);
+            }
             return;
         }
         // The move resets the connections in mfsmaster's backlog.
-        movingPort |= (connecting == 0 && !accepted.hasNext())
+        movingPort |= (connecting.isEmpty() && !accepted.hasNext())
                 || now - listenerClosedAt.getAsLong() >= LAST_CONNECT_TIMEOUT.toNanos();
         if (movingPort && movePort.get().getCount() == 0) {
             accepted.discardAll();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.nio.file.Files;
@@ -285,15 +286,7 @@ public final class Recovery implements AutoCloseable {
                 virtualIp, expectation, verifier, chunkservers, () -> copies.start(closed), closed);
         var move = new PortMove(virtualIp, clientPort, reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
-                opened,
-                move::prepare,
-                move::start,
-                policy,
-                pacing,
-                monitor::progress,
-                formerClients.stream()
-                        .map(former -> former.client().getAddress())
-                        .toList()));
+                opened, move::prepare, move::start, policy, pacing, monitor::progress, formerAddresses()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacing));
         Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
         running = Optional.of(new Running(now, monitor, verifier, copies, loop, move, thread));
@@ -305,6 +298,15 @@ public final class Recovery implements AutoCloseable {
         Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
         Workers.startVirtual("unverified-chunks", () -> unverified.run(closed));
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
+    }
+
+    /** Returns nothing at a large site, where the list may lack the newest mounts. */
+    private List<InetAddress> formerAddresses() {
+        return formerClients.size() >= VirtualIp.LISTED_PER_SECOND
+                ? List.of()
+                : formerClients.stream()
+                        .map(former -> former.client().getAddress())
+                        .toList();
     }
 
     private void run(Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
@@ -501,16 +503,15 @@ public final class Recovery implements AutoCloseable {
                 && !current.loop().map(loop -> loop.counters().handingOver()).orElse(false)) {
             awaited.addAll(formerClients);
         }
-        for (ClientConnection present : established) {
-            awaited.stream()
-                    .filter(former -> former.port() == present.port()
-                            && former.client()
-                                    .getAddress()
-                                    .equals(present.client().getAddress()))
-                    .findAny()
-                    .ifPresent(awaited::remove);
-        }
-        return Stream.concat(established.stream(), awaited.stream()).toList();
+        // A peer that has reconnected has another port.
+        return Stream.concat(
+                        established.stream(),
+                        AbsentPeers.without(
+                                awaited,
+                                established,
+                                each -> List.of(each.client().getAddress(), each.port()))
+                                .stream())
+                .toList();
     }
 
     /**

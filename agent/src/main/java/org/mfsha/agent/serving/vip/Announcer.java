@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -34,6 +35,12 @@ final class Announcer {
      * can be lost.
      */
     private static final long[] REPEAT_MILLIS = {30, 70, 150, 250, 500, 1_000, 2_000};
+
+    /** The number of connections that are tickled at once, and again with each repetition. */
+    private static final int BATCH = 128;
+
+    /** Spreads the further batches, so that their clients arrive about as fast as mfsmaster can accept them. */
+    private static final long BATCH_INTERVAL_MILLIS = 200;
 
     private static final long RELEASE_POLL_MILLIS = 10;
 
@@ -74,15 +81,39 @@ final class Announcer {
         // Include the connections tickled earlier: their clients may have missed the tickle and not reconnected yet.
         List<ClientConnection> connections = Stream.concat(knownConnections.all().stream(), tickled.stream())
                 .distinct()
+                .sorted(Comparator.comparing(connection -> connection.port() == clientPort)) // Chunkservers come first.
                 .toList();
         tickled = connections;
-        announceOnce(connections);
+        List<ClientConnection> first = connections.stream().limit(BATCH).toList();
+        announceOnce(first);
         LOG.log(
                 Level.INFO,
                 "announced virtual IP {0} and sent tickle ACKs to {1} connections",
                 VirtualIpConfig.format(configs),
                 connections.size());
-        Workers.startVirtual("announce", () -> repeatAnnouncement(connections, cancelled));
+        Workers.startVirtual("announce", () -> repeatAnnouncement(first, cancelled));
+        if (connections.size() > BATCH) {
+            Workers.start("tickle", () -> tickleOnce(connections.subList(BATCH, connections.size()), cancelled));
+        }
+    }
+
+    /** A mount that misses its tickle is reset when it sends its next keep-alive, or retransmits one. */
+    private void tickleOnce(List<ClientConnection> connections, CountDownLatch cancelled) {
+        try {
+            for (int from = 0;
+                    from < connections.size() && !cancelled.await(BATCH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                    from += BATCH) {
+                tickle(connections.subList(from, Math.min(connections.size(), from + BATCH)));
+            }
+            // By then, the tickles have filled the ARP cache.
+            if (!cancelled.await(1, TimeUnit.SECONDS) && isAssignedLocally()) {
+                announceToNeighbours(connections);
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not announce the virtual IP to each client", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /**

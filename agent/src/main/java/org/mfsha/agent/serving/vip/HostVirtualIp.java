@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.ClientConnection;
@@ -21,6 +22,7 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
@@ -42,6 +44,9 @@ final class HostVirtualIp implements VirtualIp {
     /** Stands for a client while none is known (RFC 5737). Its packets never leave this host. */
     private static final InetAddress EXAMPLE_CLIENT = Inet4Address.ofLiteral("198.51.100.1");
 
+    /** A test of the proxy's path needs only a few addresses. */
+    private static final int MAX_TESTED_CLIENTS = 4;
+
     private final List<VirtualIpConfig> configs;
     private final List<Inet4Address> addresses;
     /** The first virtual IP. */
@@ -57,14 +62,19 @@ final class HostVirtualIp implements VirtualIp {
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
     private volatile List<ClientConnection> hosted = List.of();
 
-    private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of());
+    private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of(), List.of(), 0);
 
     /**
      * The cached result of a connection scan.
      *
      * @param changeToken the value of {@link TcpConnections#changeToken} just before the scan
+     * @param recentUntil the time until which {@link #recentlyEstablished} may use this result
      */
-    private record ConnectionCache(String changeToken, List<ClientConnection> connections) {}
+    private record ConnectionCache(
+            String changeToken,
+            List<ClientConnection> connections,
+            List<ClientConnection> chunkservers,
+            long recentUntil) {}
 
     HostVirtualIp(List<VirtualIpConfig> configs, MasterPorts ports, KnownConnections knownConnections)
             throws IOException {
@@ -193,14 +203,31 @@ final class HostVirtualIp implements VirtualIp {
         String changeToken = TcpConnections.changeToken();
         ConnectionCache cached = cachedConnections;
         if (!cached.changeToken().equals(changeToken)) {
-            cached = new ConnectionCache(changeToken, scanConnections());
+            List<ClientConnection> all = scanConnections(ports.all());
+            List<ClientConnection> chunkservers = all.stream()
+                    .filter(each -> each.port() == ports.chunkservers())
+                    .toList();
+            cached = new ConnectionCache(
+                    changeToken,
+                    all,
+                    chunkservers,
+                    BootClock.nanos()
+                            + TimeUnit.SECONDS.toNanos((all.size() - chunkservers.size()) / LISTED_PER_SECOND));
             cachedConnections = cached;
         }
         return cached.connections();
     }
 
-    private List<ClientConnection> scanConnections() throws IOException {
-        return TcpConnections.established(addresses, ports.all()).stream()
+    @Override
+    public List<ClientConnection> recentlyEstablished() throws IOException {
+        ConnectionCache cached = cachedConnections;
+        boolean isRecent = BootClock.nanos() < cached.recentUntil()
+                && scanConnections(Set.of(ports.chunkservers())).equals(cached.chunkservers());
+        return isRecent ? cached.connections() : established();
+    }
+
+    private List<ClientConnection> scanConnections(Set<Integer> localPorts) throws IOException {
+        return TcpConnections.established(addresses, localPorts).stream()
                 .filter(pair -> !pair.remote().getAddress().isLoopbackAddress()) // The agent's own probes.
                 .filter(pair -> !isAgent(pair.remote()))
                 .map(pair -> new ClientConnection(pair.remote(), pair.local().getPort()))
@@ -313,6 +340,7 @@ final class HostVirtualIp implements VirtualIp {
         List<InetAddress> clients = knownConnections.to(ports.clients()).stream()
                 .map(connection -> connection.client().getAddress())
                 .distinct()
+                .limit(MAX_TESTED_CLIENTS)
                 .toList();
         return clients.isEmpty() ? List.of(EXAMPLE_CLIENT) : clients;
     }

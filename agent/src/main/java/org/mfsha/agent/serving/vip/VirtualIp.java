@@ -33,6 +33,9 @@ import org.mfsha.moosefs.wire.ReservationClient;
  * it releases the virtual IP, and its firewall resets them.
  */
 public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
+    /** The number of clients that {@link #recentlyEstablished} lists in a second, on average. */
+    int LISTED_PER_SECOND = 100;
+
     /**
      * Creates an empty nftables table for the virtual IP. No
      * traffic is blocked yet.
@@ -84,6 +87,14 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
 
     /** Returns the established connections of clients, chunkservers and metaloggers to the virtual IP on this host. */
     List<ClientConnection> established() throws IOException;
+
+    /**
+     * Like {@link #established}, for periodic calls. Only the chunkservers are current. The other connections may be
+     * out of date by 10 s for each thousand, so that the listing takes a fixed share of time.
+     */
+    default List<ClientConnection> recentlyEstablished() throws IOException {
+        return established();
+    }
 
     /**
      * Sends a harmless tickle over the loopback interface, so that the first real announcement is not slowed by

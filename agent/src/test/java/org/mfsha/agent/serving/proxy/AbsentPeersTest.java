@@ -40,13 +40,13 @@ final class AbsentPeersTest {
         connected.add(client);
         AbsentPeers peers = expecting(List.of(client, chunkserver));
 
-        assertThat(peers.poll()).isTrue();
+        assertThat(peers.poll(true)).isTrue();
         assertThat(peers.problem().orElseThrow())
                 .contains("chunkserver 10.0.0.2")
                 .doesNotContain("10.0.0.1");
 
         connected.set(0, chunkserver);
-        assertThat(peers.poll()).isFalse();
+        assertThat(peers.poll(true)).isFalse();
         assertThat(peers.problem()).isEmpty();
     }
 
@@ -60,7 +60,7 @@ final class AbsentPeersTest {
     void recognizesContainersOnCandidatesAtTheirNewAddresses(String before, String after) {
         connected.addAll(clients(after));
 
-        assertThat(expecting(clients(before)).poll()).isFalse();
+        assertThat(expecting(clients(before)).poll(true)).isFalse();
     }
 
     @ParameterizedTest
@@ -70,7 +70,7 @@ final class AbsentPeersTest {
         connected.add(new Peer("chunkserver", "10.0.0.9"));
         AbsentPeers peers = expecting(clients(before));
 
-        assertThat(peers.poll()).isTrue();
+        assertThat(peers.poll(true)).isTrue();
         assertThat(peers.problem().orElseThrow()).contains(": client " + absent + ";");
     }
 }

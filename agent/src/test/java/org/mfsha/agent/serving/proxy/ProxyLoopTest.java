@@ -48,6 +48,7 @@ final class ProxyLoopTest implements ProxySockets {
     private final Set<SocketAddress> closedVisibly = ConcurrentHashMap.newKeySet();
     private final List<Socket> sockets = new ArrayList<>();
     private volatile Progress registration = Progress.NONE;
+    private volatile int maxDescriptors = 65_536;
     private volatile boolean upstreamFails;
     private volatile boolean prepared = true;
     private volatile CountDownLatch moved = new CountDownLatch(0);
@@ -324,28 +325,6 @@ final class ProxyLoopTest implements ProxySockets {
     }
 
     @Test
-    void addressesTakeTurns() throws Exception {
-        var queue = new AcceptQueue(_ -> {});
-        List<SocketChannel> channels = new ArrayList<>();
-        try (var server = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
-            for (String source : List.of("127.0.0.1", "127.0.0.1", "127.0.0.2")) {
-                sockets.add(new Socket(
-                        InetAddress.getLoopbackAddress(),
-                        server.socket().getLocalPort(),
-                        InetAddress.ofLiteral(source),
-                        0));
-                channels.add(server.accept());
-                sockets.add(channels.getLast().socket());
-                queue.add(channels.getLast(), 0);
-                queue.readable(channels.getLast());
-            }
-        }
-
-        assertThat(List.of(queue.next(), queue.next(), queue.next()))
-                .containsExactly(channels.get(0), channels.get(2), channels.get(1));
-    }
-
-    @Test
     void fallsBackToDirectConnectionsWhenConnectingToMasterFails() throws Exception {
         upstreamFails = true;
         Socket client = connect();
@@ -354,6 +333,32 @@ final class ProxyLoopTest implements ProxySockets {
         assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
                 .hasMessageContaining("blocked");
         assertThat(closedVisibly).containsExactly(client.getLocalSocketAddress());
+    }
+
+    @Test
+    void fallsBackToDirectConnectionsWhenItHasTooFewDescriptorsForTheClients() throws Exception {
+        close();
+        running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        maxDescriptors = 8; // Enough for one connection.
+        start();
+        Pair admitted = session();
+
+        Await.until("the proxy to give up", () -> isRefused() || running.isDone());
+
+        assertThatThrownBy(() -> running.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+                .hasMessageContaining("LimitNOFILE");
+        assertThat(closedVisibly).contains(admitted.client.getLocalSocketAddress());
+    }
+
+    /** Makes one attempt as a mount does, and returns whether the port is closed. */
+    private boolean isRefused() throws IOException {
+        try (Socket client = connect()) {
+            client.getOutputStream().write(new byte[8]);
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+            return false;
+        } catch (SocketException _) {
+            return !listener.isOpen();
+        }
     }
 
     private Socket connect() throws IOException {
@@ -462,5 +467,15 @@ final class ProxyLoopTest implements ProxySockets {
         if (upstreamFails) {
             throw new IOException("blocked");
         }
+    }
+
+    @Override
+    public int masterBacklog() {
+        return 0;
+    }
+
+    @Override
+    public int maxDescriptors() {
+        return maxDescriptors;
     }
 }
