@@ -95,7 +95,7 @@ public final class EmulatedChunkservers implements AutoCloseable {
     private void serve(Socket socket, int number) throws IOException {
         OutputStream out = socket.getOutputStream();
         var in = new DataInputStream(socket.getInputStream());
-        out.write(begin(socket.getLocalAddress()));
+        send(out, begin(socket.getLocalAddress()));
         for (int acks = 0; !closed; ) {
             int type = in.readInt();
             in.skipNBytes(in.readInt());
@@ -105,29 +105,30 @@ public final class EmulatedChunkservers implements AutoCloseable {
                 for (long id = (long) number * CHUNK_COUNT; chunks.hasRemaining(); id++) {
                     chunks.putLong(id).putInt(1);
                 }
-                out.write(chunks.array());
+                send(out, chunks);
             } else if (type == MASTER_ACK && acks == 2) {
-                out.write(packet(REGISTER, 1).put(END).array());
+                send(out, packet(REGISTER, 1).put(END));
                 // With MooseFS 4, the sixth byte states that no more chunks follow.
-                out.write(packet(CURRENT_LOAD, version.major() >= 4 ? 6 : 5).array());
+                send(out, packet(CURRENT_LOAD, version.major() >= 4 ? 6 : 5));
                 registeredAt.put(number, System.nanoTime());
             } else {
-                out.write(packet(NOP, 0).array());
+                send(out, packet(NOP, 0));
             }
         }
     }
 
     /** Writes {@code rver:8 version:32 ip:32 port:16 timeout:16 csid:16 used:64 total:64 chunks:32}, and 20 zeros. */
-    private byte[] begin(InetAddress address) {
+    private ByteBuffer begin(InetAddress address) {
         ByteBuffer packet = packet(REGISTER, 55).put(BEGIN).putInt(version.toWire());
         packet.put(address.getAddress())
                 .putShort((short) 9422)
                 .putShort((short) 10)
                 .putShort((short) 0);
-        return packet.putLong(DISK_BYTES)
-                .putLong(DISK_BYTES)
-                .putInt(CHUNK_COUNT)
-                .array();
+        return packet.putLong(DISK_BYTES).putLong(DISK_BYTES).putInt(CHUNK_COUNT);
+    }
+
+    private static void send(OutputStream out, ByteBuffer packet) throws IOException {
+        out.write(packet.array(), packet.arrayOffset(), packet.capacity());
     }
 
     private static ByteBuffer packet(int type, int length) {
