@@ -30,7 +30,7 @@ public record Cluster(
         CurrentView view,
         TakeoverHistory history,
         KnownChunkservers chunkservers,
-        DeletionRecord deletions,
+        DeletionProtocol deletions,
         StepDown stepDown,
         CountDownLatch failed) {
     /** Returns a client that submits commands to this node's core and waits for their effect. */

@@ -30,7 +30,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private volatile Consumer<Event> electionListener = _ -> {};
 
     private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
-    private volatile Optional<DeletionRecord> deletions = Optional.empty();
+    private volatile Optional<DeletionProtocol> deletions = Optional.empty();
 
     /** Decides from which nodes messages are accepted. */
     interface SenderFilter {
@@ -83,7 +83,7 @@ public final class MessageDispatcher implements Consumer<Received> {
      * Sets the receiver of the messages about deletions. Messages that arrive before this call are dropped, and their
      * senders repeat them.
      */
-    public void setDeletionRecord(DeletionRecord record) {
+    public void setDeletionRecord(DeletionProtocol record) {
         deletions = Optional.of(record);
     }
 
@@ -112,9 +112,9 @@ public final class MessageDispatcher implements Consumer<Received> {
                 }
                 case PeerMessage.Heartbeat(long settingsHash, var status) -> {
                     if (filter.contains(from)) {
-                        peers.accept(from, received.session(), status, filter.acceptsFrom(from, settingsHash));
+                        peers.accept(from, received.incarnation(), status, filter.acceptsFrom(from, settingsHash));
                     } else {
-                        nonMembers.accept(from, received.session(), status, filter.acceptsFrom(from, settingsHash));
+                        nonMembers.accept(from, received.incarnation(), status, filter.acceptsFrom(from, settingsHash));
                     }
                     electionListener.accept(new Event.HeartbeatReceived(from));
                 }

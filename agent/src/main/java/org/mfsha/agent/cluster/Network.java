@@ -77,9 +77,9 @@ public final class Network implements AutoCloseable {
     /**
      * Binds the agent's port and starts passing received datagrams to the dispatcher.
      *
-     * @param session the incarnation number of this agent process
+     * @param incarnation the incarnation number of this agent process
      */
-    public Network(Members members, PeerFilter peerFilter, KeyRing keys, long session, MessageDispatcher dispatcher)
+    public Network(Members members, PeerFilter peerFilter, KeyRing keys, long incarnation, MessageDispatcher dispatcher)
             throws IOException {
         this.members = members;
         this.peerFilter = peerFilter;
@@ -97,7 +97,7 @@ public final class Network implements AutoCloseable {
         this.transport = new DatagramTransport(
                 listenAddresses,
                 peers(),
-                new DatagramSecurity(keys, self.name(), session, new SecureRandom()),
+                new DatagramSecurity(keys, self.name(), incarnation, new SecureRandom()),
                 dispatcher);
         this.streams = new StreamClient(self.name(), keys, REQUEST_LIMITS);
         this.remoteStreams = new StreamClient(self.name(), keys, REMOTE_LIMITS);

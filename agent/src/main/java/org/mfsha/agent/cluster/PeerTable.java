@@ -30,13 +30,13 @@ public final class PeerTable {
     /**
      * A peer's latest heartbeat.
      *
-     * @param session the incarnation number of the peer's agent process
+     * @param incarnation the incarnation number of the peer's agent process
      * @param status the status that the peer reported
      * @param atNanos the time of receipt ({@code CLOCK_BOOTTIME})
      * @param skewMillis how far the peer's wall clock was ahead of this node's
      * @param settingsMatch whether the peer's settings hash matches this node's
      */
-    public record LastSeen(long session, PeerStatus status, long atNanos, long skewMillis, boolean settingsMatch) {
+    public record LastSeen(long incarnation, PeerStatus status, long atNanos, long skewMillis, boolean settingsMatch) {
         public long ageMillis() {
             return (BootClock.nanos() - atNanos) / 1_000_000;
         }
@@ -46,7 +46,7 @@ public final class PeerTable {
         }
     }
 
-    public synchronized void accept(NodeId node, long session, PeerStatus status, boolean settingsMatch) {
+    public synchronized void accept(NodeId node, long incarnation, PeerStatus status, boolean settingsMatch) {
         boolean newer =
                 latestLeader.filter(known -> known.epoch() > status.epoch()).isEmpty();
         if (newer && status.role() == Role.LEADER) {
@@ -63,7 +63,7 @@ public final class PeerTable {
         }
         notifyAll();
         long skewMillis = status.wallMillis() - System.currentTimeMillis();
-        lastSeen.put(node, new LastSeen(session, status, BootClock.nanos(), skewMillis, settingsMatch));
+        lastSeen.put(node, new LastSeen(incarnation, status, BootClock.nanos(), skewMillis, settingsMatch));
         if (newer && status.role() == Role.LEADER) {
             leaderHeartbeat = of(node);
         }

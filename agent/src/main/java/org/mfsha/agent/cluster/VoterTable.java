@@ -75,7 +75,7 @@ public final class VoterTable {
     public List<Problem> problems(ClusterConfig cluster, VoterState state) {
         boolean lost = localReport(cluster, state).lost();
         if (!lost && isBlankVoter(cluster, state) && !isNew(cluster)) {
-            // Peers that remember a higher session number drop this node's messages, so it cannot know which case
+            // Peers that remember a higher incarnation number drop this node's messages, so it cannot know which case
             // applies.
             return List.of(ProblemId.NO_VOTER_STATE.problem("this node has an empty voter state, and does not vote "
                     + "until all nodes of a new cluster are running or"

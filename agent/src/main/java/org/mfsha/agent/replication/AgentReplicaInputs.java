@@ -23,19 +23,19 @@ final class AgentReplicaInputs implements ReplicaInputs {
     private static final long MAX_AGE_SECONDS_IN_TESTS = Long.getLong("mfsha.test.replicaMaxAgeSeconds", 0);
 
     private final Supplier<Config> config;
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaBuilder builder;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
 
     AgentReplicaInputs(
             Supplier<Config> config,
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             ReplicaBuilder builder,
             UnmanagedMaster unmanagedMaster,
             Cluster cluster) {
         this.config = config;
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.builder = builder;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
@@ -64,7 +64,8 @@ final class AgentReplicaInputs implements ReplicaInputs {
 
     @Override
     public boolean isStandbyOutdated() {
-        return !cluster.isPaused() && shared.state.ifHot().filter(this::isOld).isPresent();
+        return !cluster.isPaused()
+                && lifecycle.state.ifHot().filter(this::isOld).isPresent();
     }
 
     private boolean isOld(Standby standby) {
@@ -74,14 +75,14 @@ final class AgentReplicaInputs implements ReplicaInputs {
         return standby.age().compareTo(maxAge) > 0
                 || (standby.age().compareTo(maxAge.dividedBy(2)) > 0 && standby.needsCheckpoint())
                 || standby.isSuperseded()
-                || builder.versions(shared).isReplaced();
+                || builder.versions(lifecycle).isReplaced();
     }
 
     @Override
     public boolean standbyNeedsRestart() {
-        boolean tooOld = builder.runningTooOldReason(shared).isPresent();
-        return (tooOld && builder.versions(shared).isReplaced())
-                || shared.state.ifHot().filter(this::isBlockedUntilReplaced).isPresent();
+        boolean tooOld = builder.runningTooOldReason(lifecycle).isPresent();
+        return (tooOld && builder.versions(lifecycle).isReplaced())
+                || lifecycle.state.ifHot().filter(this::isBlockedUntilReplaced).isPresent();
     }
 
     /**
@@ -97,12 +98,12 @@ final class AgentReplicaInputs implements ReplicaInputs {
 
     @Override
     public boolean isFromUnmanagedMaster() {
-        return shared.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
+        return lifecycle.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
     }
 
     @Override
     public boolean hasUnfollowedUnmanagedMaster() {
-        return unmanagedMaster.isRunningButNotSourceOf(shared.state.ifHot());
+        return unmanagedMaster.isRunningButNotSourceOf(lifecycle.state.ifHot());
     }
 
     @Override

@@ -10,7 +10,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 
 /**
- * The log into which a {@link ReplicationSession} stores entries. It can be replaced without ending the session, which
+ * The log into which a {@link ReplicationStream} stores entries. It can be replaced without ending the stream, which
  * meanwhile keeps acknowledging the entries that arrive. Thread-safe.
  */
 final class CurrentLog implements ReplicaLog {

@@ -14,9 +14,9 @@ interface HotStandbyTask {
     void run(Standby standby) throws InterruptedException;
 
     /** Repeats the task until the agent fails. */
-    default void start(String name, SharedState shared, Cluster cluster) {
+    default void start(String name, ReplicaLifecycle lifecycle, Cluster cluster) {
         Workers.startPeriodic(name, INTERVAL, cluster.failed(), () -> {
-            Optional<Standby> standby = shared.state.ifHot();
+            Optional<Standby> standby = lifecycle.state.ifHot();
             if (standby.isPresent()) {
                 run(standby.get());
             }

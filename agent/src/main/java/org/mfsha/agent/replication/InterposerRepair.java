@@ -14,12 +14,12 @@ import org.mfsha.linux.BootClock;
  * @param reloads limits the replacements that do not help, because a standby can also lack the library for a reason
  *     that the self-test does not detect
  */
-record InterposerRepair(InterposerVerdict verdict, SharedState shared, ReloadLimit reloads) {
+record InterposerRepair(InterposerVerdict verdict, ReplicaLifecycle lifecycle, ReloadLimit reloads) {
     private static final Logger LOG = System.getLogger(InterposerRepair.class.getName());
 
     /** Makes one attempt if anything needs repair. Returns false if the self-test has still not passed. */
     boolean attempt() throws InterruptedException {
-        Optional<Standby> standby = shared.state.ifHot();
+        Optional<Standby> standby = lifecycle.state.ifHot();
         if (standby.isPresent() && !standby.get().lacksInterposer()) {
             reloads.reset();
         }

@@ -22,7 +22,7 @@ import org.mfsha.core.replica.Step;
 final class LogPreparation {
     private static final Logger LOG = System.getLogger(LogPreparation.class.getName());
 
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final ReplicaDirStore store;
     private final ReplicaBuilder builder;
@@ -46,12 +46,12 @@ final class LogPreparation {
     }
 
     LogPreparation(
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             ReplicaDirStore store,
             ReplicaBuilder builder,
             ReplicaSources sources) {
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.thread = thread;
         this.store = store;
         this.builder = builder;
@@ -59,10 +59,11 @@ final class LogPreparation {
     }
 
     void start(Step.PrepareLog step, Listener listener) {
-        ReplicaState before = shared.state;
-        FollowedLeader leader = shared.followedLeader.orElseThrow();
+        ReplicaState before = lifecycle.state;
+        FollowedLeader leader = lifecycle.followedLeader.orElseThrow();
         if (step.source() == Step.Source.LEADER) {
-            shared.notReadyReason = "building a replica from " + leader.leader().id();
+            lifecycle.notReadyReason =
+                    "building a replica from " + leader.leader().id();
             LOG.log(
                     Level.INFO,
                     "downloading the metadata from {0}",
@@ -87,7 +88,7 @@ final class LogPreparation {
     }
 
     private boolean isCurrent(ReplicaState state) {
-        return shared.state.equals(state) && shared.rollback.isEmpty();
+        return lifecycle.state.equals(state) && lifecycle.rollback.isEmpty();
     }
 
     private Optional<ReceivedLog> tryPrepare(Step.PrepareLog step, Optional<DiskData> data, FollowedLeader leader) {
@@ -135,7 +136,7 @@ final class LogPreparation {
             LOG.log(Level.ERROR, "could not complete replica " + log.directory(), e);
             return Outcome.FAILED;
         }
-        shared.state = new ReplicaState.Receiving(log);
+        lifecycle.state = new ReplicaState.Receiving(log);
         if (continued) {
             return Outcome.CONTINUED;
         }

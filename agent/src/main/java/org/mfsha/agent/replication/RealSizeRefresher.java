@@ -26,14 +26,15 @@ final class RealSizeRefresher implements HotStandbyTask {
      */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(30);
 
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final Cluster cluster;
     private final SaveRequest saveRequest;
     private final UnmanagedMaster unmanagedMaster;
     private final ReloadLimit reloads = new ReloadLimit();
 
-    RealSizeRefresher(SharedState shared, Cluster cluster, SaveRequest saveRequest, UnmanagedMaster unmanagedMaster) {
-        this.shared = shared;
+    RealSizeRefresher(
+            ReplicaLifecycle lifecycle, Cluster cluster, SaveRequest saveRequest, UnmanagedMaster unmanagedMaster) {
+        this.lifecycle = lifecycle;
         this.cluster = cluster;
         this.saveRequest = saveRequest;
         this.unmanagedMaster = unmanagedMaster;
@@ -48,7 +49,7 @@ final class RealSizeRefresher implements HotStandbyTask {
         try {
             Optional<Route> master = unmanagedMaster.sourceOf(standby).isPresent()
                     ? Optional.of(Route.to(unmanagedMaster.metaloggerAddress()))
-                    : shared.followedLeader.map(FollowedLeader::route);
+                    : lifecycle.followedLeader.map(FollowedLeader::route);
             if (master.isPresent()
                     && saveRequest
                             .await(version.getAsLong(), master.get(), () -> maySave(standby))
@@ -77,6 +78,6 @@ final class RealSizeRefresher implements HotStandbyTask {
                         .last()
                         .filter(takeover -> takeover.recovery().isEmpty())
                         .isPresent();
-        return !recovering && !cluster.isPaused() && shared.state.ifHot().equals(Optional.of(standby));
+        return !recovering && !cluster.isPaused() && lifecycle.state.ifHot().equals(Optional.of(standby));
     }
 }

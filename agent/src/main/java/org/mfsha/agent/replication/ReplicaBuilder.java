@@ -83,20 +83,20 @@ final class ReplicaBuilder {
     }
 
     /** Compares this node's installed and running mfsmaster with the leader's. May run the installed binary. */
-    MasterVersions versions(SharedState shared) {
-        return versions(shared, launcher.installedRelease());
+    MasterVersions versions(ReplicaLifecycle lifecycle) {
+        return versions(lifecycle, launcher.installedRelease());
     }
 
     /** Returns why the running standby's mfsmaster must not take over from the leader's. Does not block. */
-    Optional<String> runningTooOldReason(SharedState shared) {
-        return versions(shared, Optional.empty()).runningTooOldReason();
+    Optional<String> runningTooOldReason(ReplicaLifecycle lifecycle) {
+        return versions(lifecycle, Optional.empty()).runningTooOldReason();
     }
 
-    private MasterVersions versions(SharedState shared, Optional<MasterRelease> installed) {
+    private MasterVersions versions(ReplicaLifecycle lifecycle, Optional<MasterRelease> installed) {
         return new MasterVersions(
                 installed,
-                runningRelease(shared.state),
-                shared.leaderMasterVersion().flatMap(MasterRelease::parse),
+                runningRelease(lifecycle.state),
+                lifecycle.leaderMasterVersion().flatMap(MasterRelease::parse),
                 store.rejectedEntries().blocking().isPresent());
     }
 
@@ -145,7 +145,7 @@ final class ReplicaBuilder {
      * Builds a replica from a checkpoint downloaded from the leader's mfsmaster.
      *
      * <p>Checks twice with the leader's agent that it serves the log of the expected epoch. The check before the
-     * download is needed because a takeover in progress can still be rolled back, and its entries would then never be
+     * download is needed because a takeover in progress can still be undone, and its entries would then never be
      * committed. The check after the download is needed because the node may have lost and regained the leadership
      * since this node started to follow it. Its mfsmaster would then write a different log, and valid entries would be
      * treated as diverged. Epochs only increase, so a node that serves the epoch's log after the download cannot have

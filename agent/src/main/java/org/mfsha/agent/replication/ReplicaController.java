@@ -66,8 +66,8 @@ import org.mfsha.moosefs.wire.MasterRelease;
 /**
  * Owns a candidate's metadata: creates the components that manage it, reports its state, and handles the replication
  * requests of other agents. {@link StandbyController} implements the standby role and {@link LeaderController} the
- * leader role. Both run on the {@link ReplicaThread} and keep the current state in {@link SharedState}, so actions do
- * not block the caller. Thread-safe.
+ * leader role. Both run on the {@link ReplicaThread} and keep the current state in {@link ReplicaLifecycle}, so actions
+ * do not block the caller. Thread-safe.
  */
 public final class ReplicaController
         implements VerifyService.VerifySource, ArchiveService.ArchiveSource, AutoCloseable {
@@ -84,19 +84,19 @@ public final class ReplicaController
 
     private volatile Config config;
     private final ReplicaDirStore store;
-    private final EpochRollback rollback;
+    private final EpochUndo epochUndo;
     private final DownloadLimit downloadLimit = new DownloadLimit(() -> config.value(Key.DOWNLOAD_BYTES_PER_SECOND));
     private final ReplicaBuilder builder;
     private final MasterLauncher launcher;
     private final VirtualIp virtualIp;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyReadiness readiness;
     private final StandbyController standbyController;
     private final LeaderController leaderController;
-    private final Rollback metadataRollback;
+    private final Rollback rollback;
 
     /**
      * @param hostConditions supplies the conditions, other than those of the replica, that may prevent a takeover
@@ -112,7 +112,7 @@ public final class ReplicaController
             Supplier<List<Condition>> hostConditions)
             throws IOException {
         var logFetchClient = new LogFetchClient(cluster.network()::request);
-        this.rollback = new EpochRollback(store);
+        this.epochUndo = new EpochUndo(store);
         this.config = config;
         this.store = store;
         this.builder = new ReplicaBuilder(store, launcher, logFetchClient, downloadLimit);
@@ -120,20 +120,20 @@ public final class ReplicaController
         this.virtualIp = virtualIp;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
-        this.shared = new SharedState(
+        this.lifecycle = new ReplicaLifecycle(
                 cluster.peers(), ColdStartMarker.open(config.local().dataPath()));
         this.thread = new ReplicaThread(cluster.failed()::countDown);
         this.readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
             Reason.TAKEOVER_FAILED.addTo(found, leader().blocker());
             Reason.INTERPOSER_INACTIVE.addTo(found, strictModeBlocker());
-            Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(shared));
+            Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(lifecycle));
             Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
             return found;
         });
         this.standbyController = new StandbyController(
                 () -> this.config,
-                shared,
+                lifecycle,
                 thread,
                 store,
                 builder,
@@ -141,12 +141,12 @@ public final class ReplicaController
                 launcher,
                 this::prepareTakeover,
                 unmanagedMaster,
-                rollback,
+                epochUndo,
                 readiness,
                 cluster);
-        this.metadataRollback = new Rollback(shared, thread, store, cluster, knownConnections);
+        this.rollback = new Rollback(lifecycle, thread, store, cluster, knownConnections);
         var roleChange = new RoleChange(
-                shared, thread, standbyController, unmanagedMaster, rollback, virtualIp, knownConnections);
+                lifecycle, thread, standbyController, unmanagedMaster, epochUndo, virtualIp, knownConnections);
         this.leaderController = new LeaderController(
                 () -> this.config, roleChange, thread, store, launcher, virtualIp, knownConnections, cluster);
     }
@@ -158,7 +158,7 @@ public final class ReplicaController
 
     /** Returns the executor of {@code mfsha rollback}. */
     public Rollback rollback() {
-        return metadataRollback;
+        return rollback;
     }
 
     /**
@@ -176,11 +176,12 @@ public final class ReplicaController
     }
 
     private String startReinit(boolean dryRun) throws IOException {
-        if (shared.state instanceof ReplicaState.Serving) {
+        if (lifecycle.state instanceof ReplicaState.Serving) {
             throw new IOException("this node is the leader: run the command when it is a standby");
         }
         NodeId leader = leaderForReinit();
-        Standby standby = shared.state
+        Standby standby = lifecycle
+                .state
                 .ifHot()
                 .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
         if (dryRun) {
@@ -209,12 +210,12 @@ public final class ReplicaController
      * @throws OperationException if it cannot continue
      */
     public String reinitState() throws OperationException {
-        if (shared.state.ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
+        if (lifecycle.state.ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
             return "";
         }
         try {
             NodeId leader = leaderForReinit();
-            String reason = shared.notReadyReason;
+            String reason = lifecycle.notReadyReason;
             return reason.isEmpty() ? "waiting for " + leader : reason;
         } catch (IOException e) {
             throw new OperationException("the replica was not replaced: " + Failures.message(e));
@@ -231,7 +232,8 @@ public final class ReplicaController
      * unmanaged mfsmaster, which must not be disturbed.
      */
     private void prepareTakeover() throws IOException {
-        if (shared.state
+        if (lifecycle
+                .state
                 .ifHot()
                 .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
                 .isPresent()) {
@@ -246,7 +248,7 @@ public final class ReplicaController
      * @throws IOException if the scan takes longer than {@link #SCAN_TIMEOUT_MINUTES} minutes
      */
     public void start() throws IOException {
-        if (shared.coldStart.isCold()) {
+        if (lifecycle.coldStart.isCold()) {
             LOG.log(Level.WARNING, "this host has lost power or crashed: its last changelog entries may be missing");
             cluster.events().post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
         }
@@ -272,11 +274,11 @@ public final class ReplicaController
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
         var formats = new FormatExaminer(launcher, cluster);
         Workers.startPeriodic("metadata-format", CHECK_INTERVAL, cluster.failed(), formats::examineIfNeeded);
-        var repair = new InterposerRepair(launcher.interposerVerdict(), shared, new ReloadLimit());
+        var repair = new InterposerRepair(launcher.interposerVerdict(), lifecycle, new ReloadLimit());
         Workers.startPeriodic("self-test", CHECK_INTERVAL, cluster.failed(), repair::attempt);
-        new SessionListPoller(config).start("session-list", shared, cluster);
-        new RealSizeRefresher(shared, cluster, launcher.saveRequest(), unmanagedMaster)
-                .start("real-sizes", shared, cluster);
+        new SessionListPoller(config).start("session-list", lifecycle, cluster);
+        new RealSizeRefresher(lifecycle, cluster, launcher.saveRequest(), unmanagedMaster)
+                .start("real-sizes", lifecycle, cluster);
     }
 
     /** Sets the initial state from the newest replica directory that the agent found at startup. */
@@ -284,10 +286,10 @@ public final class ReplicaController
         try {
             Lineage lineage = store.lineage(replicaDir);
             DiskData data = DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage);
-            shared.state = new ReplicaState.OnDisk(rollback.withoutInterruptedTakeover(data));
+            lifecycle.state = new ReplicaState.OnDisk(epochUndo.withoutInterruptedTakeover(data));
         } catch (IOException e) {
             String reason = "could not use the newest replica on disk: " + e.getMessage();
-            shared.scanFailure = Optional.of(reason);
+            lifecycle.scanFailure = Optional.of(reason);
             LOG.log(Level.ERROR, reason, e);
         }
     }
@@ -316,7 +318,8 @@ public final class ReplicaController
 
     /** Returns the lowest version at which the standby's log can be truncated, which is that of its checkpoint. */
     public long checkpointVersion() {
-        return shared.state
+        return lifecycle
+                .state
                 .ifHot()
                 .map(standby -> standby.replica().checkpointVersion())
                 .orElse(0L);
@@ -324,7 +327,7 @@ public final class ReplicaController
 
     /** Fsyncs the replicated changelog, on the calling thread. */
     public void fsync() throws IOException {
-        StandbySwap.fsync(() -> shared.state.ifFollowing());
+        StandbySwap.fsync(() -> lifecycle.state.ifFollowing());
     }
 
     /** Returns the replica status that this node reports to the core and to other nodes. */
@@ -334,14 +337,14 @@ public final class ReplicaController
 
     /** Returns whether this node has a standby that has loaded its replica. Does not block. */
     public boolean isLoaded() {
-        return shared.state instanceof ReplicaState.Hot;
+        return lifecycle.state instanceof ReplicaState.Hot;
     }
 
     /**
      * Returns why this node cannot take over immediately, most important first; empty if it can or is already serving.
      */
     public List<Condition> blockers() {
-        return switch (shared.state) {
+        return switch (lifecycle.state) {
             case ReplicaState.Hot _ -> readiness.blockers();
             case ReplicaState.Serving _ -> List.of();
             default -> List.of(new Condition(Reason.NO_REPLICA, describeBuild()));
@@ -350,26 +353,27 @@ public final class ReplicaController
 
     private String describeBuild() {
         // A newer mfsmaster can probably replay an entry that an older one has rejected, so it must not be skipped.
-        boolean tooOld = builder.runningTooOldReason(shared).isPresent();
+        boolean tooOld = builder.runningTooOldReason(lifecycle).isPresent();
         return (tooOld
                                 ? Optional.<RejectedEntry>empty()
                                 : store.rejectedEntries().blocking())
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
-                + (shared.state instanceof ReplicaState.Receiving
+                + (lifecycle.state instanceof ReplicaState.Receiving
                                 && cluster.view().synchronousNodes().contains(self())
                         ? "it has all acknowledged changes; "
                         : "")
-                + shared.notReadyReason
+                + lifecycle.notReadyReason
                 + builder.progress().map(progress -> " (" + progress + ")").orElse("")
                 + describeScanFailure();
     }
 
     private String describeScanFailure() {
-        if (!(shared.state instanceof ReplicaState.NoData) || shared.followedLeader.isPresent()) {
+        if (!(lifecycle.state instanceof ReplicaState.NoData) || lifecycle.followedLeader.isPresent()) {
             return "";
         }
-        return shared.scanFailure
+        return lifecycle
+                .scanFailure
                 .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
                         + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
                 .orElse("");
@@ -381,7 +385,7 @@ public final class ReplicaController
 
     /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */
     public long unreplayedBefore(long version) {
-        long replayed = shared.state.ifHot().map(Standby::replayedVersion).orElse(version);
+        long replayed = lifecycle.state.ifHot().map(Standby::replayedVersion).orElse(version);
         return Math.max(0, version - replayed);
     }
 
@@ -398,7 +402,7 @@ public final class ReplicaController
                 () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
             prepareTakeover();
-            shared.state.ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
+            lifecycle.state.ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
         });
     }
 
@@ -407,12 +411,13 @@ public final class ReplicaController
      * measured.
      */
     public Optional<Long> meanReplyWaitMicros() {
-        return shared.state.ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
+        return lifecycle.state.ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
     }
 
     /** Returns the state of the recovery after this node's takeover, or empty if this node is not serving. */
     public Optional<RecoveryReport> recovery() {
-        return shared.state
+        return lifecycle
+                .state
                 .ifServing()
                 .map(activeMaster -> new RecoveryReport(activeMaster.takeoverEpoch(), activeMaster.recovery()));
     }
@@ -427,7 +432,7 @@ public final class ReplicaController
         var done = new CompletableFuture<Void>();
         thread.run("reload mfsmaster's configuration", () -> {
             try {
-                Optional<ActiveMaster> activeMaster = shared.state.ifServing();
+                Optional<ActiveMaster> activeMaster = lifecycle.state.ifServing();
                 if (activeMaster.isPresent()) {
                     virtualIp.revealClientCloses();
                     launcher.reloadIfChanged(
@@ -443,12 +448,12 @@ public final class ReplicaController
 
     /** Returns the address and mount point of each client session in this node's standby. */
     public List<String> mounts() {
-        return shared.state.ifHot().map(Standby::mounts).orElse(List.of());
+        return lifecycle.state.ifHot().map(Standby::mounts).orElse(List.of());
     }
 
     /** Returns the timestamp of this node's last entry before a version in Unix seconds, or empty if it is unknown. */
     public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
-        ReplicaState state = shared.state;
+        ReplicaState state = lifecycle.state;
         try {
             return state
                     .availableLog()
@@ -465,12 +470,12 @@ public final class ReplicaController
 
     /** Returns the {@link MasterRelease#text} of this node's mfsmaster, or an empty string if none has been started. */
     public String masterVersion() {
-        return builder.runningRelease(shared.state).map(MasterRelease::text).orElse("");
+        return builder.runningRelease(lifecycle.state).map(MasterRelease::text).orElse("");
     }
 
     /** Returns whether this node has no data that could become the cluster's metadata. */
     public boolean isBlank() {
-        return shared.state instanceof ReplicaState.NoData
+        return lifecycle.state instanceof ReplicaState.NoData
                 && !standbyController.isBuildingReplica()
                 && !unmanagedMaster.hasInstallation();
     }
@@ -480,7 +485,7 @@ public final class ReplicaController
      * yet, so that its log position cannot be reported.
      */
     public boolean isImportingInstallation() {
-        return shared.state instanceof ReplicaState.NoData
+        return lifecycle.state instanceof ReplicaState.NoData
                 && unmanagedMaster.mayImportData()
                 && unmanagedMaster.hasImportPermit()
                 && unmanagedMaster.hasInstallation();
@@ -491,7 +496,7 @@ public final class ReplicaController
      * takeover.
      */
     public List<Problem> problems() {
-        ReplicaState state = shared.state;
+        ReplicaState state = lifecycle.state;
         List<Problem> problems = new ArrayList<>();
         state.ifServing().map(ActiveMaster::problems).ifPresent(problems::addAll);
         state.ifHot().ifPresent(standby -> {
@@ -513,7 +518,7 @@ public final class ReplicaController
 
     /** Returns why the standby could not keep the promise of strict mode as the leader. */
     private Optional<String> strictModeBlocker() {
-        Optional<Standby> inactive = shared.state.ifHot().filter(Standby::lacksInterposer);
+        Optional<Standby> inactive = lifecycle.state.ifHot().filter(Standby::lacksInterposer);
         return inactive.isPresent() && config.synchronous() == SynchronousStandbys.Mode.STRICT
                 ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
                         + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")
@@ -546,18 +551,18 @@ public final class ReplicaController
         if (request.equals(AckSubscription.REQUEST)) {
             standbyController.replicator().ackService().handle(body, response);
         } else if (request.equals(ReplayBarrier.REQUEST)) {
-            ReplayBarrier.handle(shared.state.ifHot(), body, response);
+            ReplayBarrier.handle(lifecycle.state.ifHot(), body, response);
         } else if (request.equals(ReservationTransfer.REQUEST)) {
             leaderController.reservations().handle(body, response);
         } else {
-            new LogFetchHandler(() -> shared.state.availableLog()).handle(body, response);
+            new LogFetchHandler(() -> lifecycle.state.availableLog()).handle(body, response);
         }
     }
 
     /** Returns the files to archive, or empty if this node is neither a hot standby nor the leader. */
     @Override
     public Optional<ActiveFiles> activeFiles() {
-        return shared.state.activeFiles();
+        return lifecycle.state.activeFiles();
     }
 
     @Override
@@ -571,7 +576,7 @@ public final class ReplicaController
     /** Deletes the segments of the leader log that contain only entries before {@code version}. */
     @Override
     public void dropEntriesBefore(long version) throws IOException {
-        Optional<ActiveMaster> activeMaster = shared.state.ifServing();
+        Optional<ActiveMaster> activeMaster = lifecycle.state.ifServing();
         if (activeMaster.isPresent()) {
             activeMaster.get().dropEntriesBefore(version);
         }
@@ -583,9 +588,10 @@ public final class ReplicaController
      */
     @Override
     public Optional<VerifyTarget> verifyTarget() {
-        return shared.state
+        return lifecycle
+                .state
                 .ifHot()
-                .flatMap(standby -> shared.followedLeader.map(leader -> new VerifyTarget(
+                .flatMap(standby -> lifecycle.followedLeader.map(leader -> new VerifyTarget(
                         standby.replica().directory(),
                         standby.replica().checkpointVersion(),
                         standby.nextVersion(),
@@ -613,7 +619,7 @@ public final class ReplicaController
         leaderController.killNow();
         thread.close(() -> {
             standbyController.close();
-            switch (shared.state) {
+            switch (lifecycle.state) {
                 case ReplicaState.Hot(Standby standby) -> standby.close();
                 case ReplicaState.Serving(var activeMaster) -> activeMaster.close();
                 default -> {}
@@ -635,12 +641,12 @@ public final class ReplicaController
             // changes at the same time.
             Optional<Position> end = config.cluster().isExternal()
                     ? Optional.empty()
-                    : shared.state.ifServing().flatMap(ActiveMaster::finalPosition);
-            List<ChangelogFile> logs = shared.state.availableLog().changelogs();
+                    : lifecycle.state.ifServing().flatMap(ActiveMaster::finalPosition);
+            List<ChangelogFile> logs = lifecycle.state.availableLog().changelogs();
             if (!logs.isEmpty()) {
                 DurableFile.fsyncFile(logs.getLast().file());
             }
-            shared.coldStart.onStopped();
+            lifecycle.coldStart.onStopped();
             end.ifPresent(new FinalPositionFile(config.local().dataPath())::write);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not fsync the changelog after the stop: {0}", e.getMessage());

@@ -14,46 +14,46 @@ import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.wire.Route;
 
 /**
- * Keeps at most one {@link ReplicationSession} open, and ensures that entries are acknowledged only to the leader of
- * that session. Used only on the {@link ReplicaThread}, except for {@link #ackService}.
+ * Keeps at most one {@link ReplicationStream} open, and ensures that entries are acknowledged only to the leader of
+ * that stream. Used only on the {@link ReplicaThread}, except for {@link #ackService}.
  */
 final class Replicator {
     private final Supplier<Config> config;
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final LogFetchClient logFetchClient;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
     private final AckService ackService;
-    private Optional<ReplicationSession> session = Optional.empty();
+    private Optional<ReplicationStream> stream = Optional.empty();
     private Optional<CurrentLog> currentLog = Optional.empty();
 
     /**
-     * Receives the report that a replication session cannot continue, on the session's thread; see
-     * {@link ReplicationSession.Listener#onFailed}.
+     * Receives the report that a replication stream cannot continue, on the stream's thread; see
+     * {@link ReplicationStream.Listener#onFailed}.
      */
     interface FailureListener {
-        /** Handles a failure. {@code isCurrent} tests, on the {@link ReplicaThread}, whether the session still runs. */
+        /** Handles a failure. {@code isCurrent} tests, on the {@link ReplicaThread}, whether the stream still runs. */
         void onFailed(BooleanSupplier isCurrent, String reason, boolean diverged);
     }
 
     Replicator(
             Supplier<Config> config,
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             LogFetchClient logFetchClient,
             UnmanagedMaster unmanagedMaster,
             Cluster cluster) {
         this.config = config;
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.logFetchClient = logFetchClient;
         this.unmanagedMaster = unmanagedMaster;
         this.cluster = cluster;
         this.ackService = new AckService(node -> cluster.network().linksTo(node).all());
     }
 
-    /** Starts a session with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
+    /** Starts a stream with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
     void start(FailureListener onFailure) throws IOException {
-        var log = new CurrentLog(shared.state.ifFollowing().orElseThrow());
-        var listener = new ReplicationSession.Listener() {
+        var log = new CurrentLog(lifecycle.state.ifFollowing().orElseThrow());
+        var listener = new ReplicationStream.Listener() {
             @Override
             public void onAdvanced() {
                 cluster.events().selfChanged();
@@ -64,18 +64,19 @@ final class Replicator {
                 onFailure.onFailed(() -> currentLog.equals(Optional.of(log)), reason, diverged);
             }
         };
-        ackService.follow(shared.followedLeader.map(FollowedLeader::leader));
-        session = Optional.of(
-                shared.followedLeader.isPresent()
-                        ? ReplicationSession.start(
-                                shared.followedLeader.get(),
+        ackService.follow(lifecycle.followedLeader.map(FollowedLeader::leader));
+        stream = Optional.of(
+                lifecycle.followedLeader.isPresent()
+                        ? ReplicationStream.start(
+                                lifecycle.followedLeader.get(),
                                 cluster.peers()::leaderPosition,
                                 log,
                                 ackService.ackSender(),
                                 logFetchClient,
                                 listener)
-                        : ReplicationSession.startFromUnmanagedMaster(
-                                shared.state
+                        : ReplicationStream.startFromUnmanagedMaster(
+                                lifecycle
+                                        .state
                                         .ifHot()
                                         .flatMap(unmanagedMaster::sourceOf)
                                         .orElseThrow(),
@@ -86,20 +87,20 @@ final class Replicator {
         currentLog = Optional.of(log);
     }
 
-    /** Continues the session, if there is one, in another log; see {@link CurrentLog#replace}. */
+    /** Continues the stream, if there is one, in another log; see {@link CurrentLog#replace}. */
     boolean replaceLog(ReplicaLog replacement, BooleanSupplier complete) {
         return currentLog.isPresent() ? currentLog.get().replace(replacement, complete) : complete.getAsBoolean();
     }
 
     /**
-     * Returns whether a session is running against the leader's current address. The address can change, because a
+     * Returns whether a stream is running against the leader's current address. The address can change, because a
      * leader may become known before its ports do, and a network link can fail.
      */
     boolean isReplicating() {
-        return session.filter(ReplicationSession::isAlive)
-                .filter(open -> shared.followedLeader.isEmpty()
+        return stream.filter(ReplicationStream::isAlive)
+                .filter(open -> lifecycle.followedLeader.isEmpty()
                         || open.master()
-                                .equals(shared.followedLeader.get().route().master()))
+                                .equals(lifecycle.followedLeader.get().route().master()))
                 .isPresent();
     }
 
@@ -109,16 +110,16 @@ final class Replicator {
 
     /** Stops replication. No entry from a leader reaches the standby after this returns. */
     void stop() {
-        ackService.stop(); // Stop acknowledging first: entries that arrive while the session closes may be lost.
-        session.ifPresent(ReplicationSession::close);
-        session = Optional.empty();
+        ackService.stop(); // Stop acknowledging first: entries that arrive while the stream closes may be lost.
+        stream.ifPresent(ReplicationStream::close);
+        stream = Optional.empty();
         currentLog = Optional.empty();
         ackService.follow(Optional.empty());
     }
 
-    /** Returns the current session, which may have failed; empty after {@link #stop}. */
-    Optional<ReplicationSession> session() {
-        return session;
+    /** Returns the current stream, which may have failed; empty after {@link #stop}. */
+    Optional<ReplicationStream> stream() {
+        return stream;
     }
 
     /** Resolves the currently best address of the leader's metalogger port. */

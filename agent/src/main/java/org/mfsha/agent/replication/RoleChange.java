@@ -24,27 +24,27 @@ import org.mfsha.moosefs.files.MetadataException;
 final class RoleChange implements LocalReplica {
     private static final Logger LOG = System.getLogger(RoleChange.class.getName());
 
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
     private final UnmanagedMaster unmanagedMaster;
-    private final EpochRollback rollback;
+    private final EpochUndo epochUndo;
     private final VirtualIp virtualIp;
     private final KnownConnections knownConnections;
 
     RoleChange(
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             StandbyController standbyController,
             UnmanagedMaster unmanagedMaster,
-            EpochRollback rollback,
+            EpochUndo epochUndo,
             VirtualIp virtualIp,
             KnownConnections knownConnections) {
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.thread = thread;
         this.standbyController = standbyController;
         this.unmanagedMaster = unmanagedMaster;
-        this.rollback = rollback;
+        this.epochUndo = epochUndo;
         this.virtualIp = virtualIp;
         this.knownConnections = knownConnections;
     }
@@ -56,24 +56,24 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public Optional<ActiveMaster> activeMaster() {
-        return shared.state.ifServing();
+        return lifecycle.state.ifServing();
     }
 
     @Override
     public Position position() {
-        return shared.finalPosition();
+        return lifecycle.finalPosition();
     }
 
     @Override
     public boolean isColdStart() {
-        return shared.coldStart.isCold();
+        return lifecycle.coldStart.isCold();
     }
 
     @Override
     public Detached detachStandby(TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         standbyController.leaveStandbyRole();
-        Optional<Standby> standby = shared.state.ifHot();
+        Optional<Standby> standby = lifecycle.state.ifHot();
         Optional<MasterProcess> unmanaged = standby.flatMap(unmanagedMaster::sourceOf);
         Optional<Adoption.Result> adoption = unmanaged.isPresent()
                 ? Optional.of(adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos))
@@ -93,13 +93,12 @@ final class RoleChange implements LocalReplica {
             MasterProcess unmanaged, Standby standby, TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         try {
-            ReplicationSession session =
-                    standbyController.replicator().session().orElseThrow();
+            ReplicationStream stream = standbyController.replicator().stream().orElseThrow();
             Optional<String> blocker = unmanagedMaster.blocker();
             if (blocker.isPresent()) {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
-            return new Adoption(unmanaged, session, virtualIp, knownConnections)
+            return new Adoption(unmanaged, stream, virtualIp, knownConnections)
                     .run(standby, request.epoch(), leaseUntilNanos, request.phases());
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
@@ -116,33 +115,33 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public void onServing(ActiveMaster activeMaster) {
-        shared.state = new ReplicaState.Serving(activeMaster);
+        lifecycle.state = new ReplicaState.Serving(activeMaster);
         unmanagedMaster.disableAdoption();
     }
 
     @Override
-    public void rollBack(Standby standby, Lineage lineage, String reason) {
+    public void undo(Standby standby, Lineage lineage, String reason) {
         standbyController.recordRejectedEntry(standby);
         Lineage previousLineage = lineage.beforeLatestLog();
         long end = lineage.firstVersionOf(lineage.epoch());
-        shared.notReadyReason = "rebuilding the replica after a failed takeover: " + reason;
-        shared.state = new ReplicaState.OnDisk(DiskData.of(standby).truncatedAt(end, previousLineage));
+        lifecycle.notReadyReason = "rebuilding the replica after a failed takeover: " + reason;
+        lifecycle.state = new ReplicaState.OnDisk(DiskData.of(standby).truncatedAt(end, previousLineage));
         try {
             standby.close();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not close the standby after the failed takeover", e);
         }
         var marker = new QuarantineMarker(end, "the takeover for epoch " + lineage.epoch() + " failed: " + reason);
-        rollback.add(standby.replica().directory(), marker, previousLineage);
+        epochUndo.add(standby.replica().directory(), marker, previousLineage);
     }
 
     @Override
     public void onStoppedServing(ActiveMaster activeMaster, String reason) {
         DiskData data = DiskData.of(activeMaster);
-        shared.state = new ReplicaState.OnDisk(data);
-        shared.notReadyReason =
-                shared.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
-        shared.rollback.ifPresent(pending -> pending.stopped().complete(data));
+        lifecycle.state = new ReplicaState.OnDisk(data);
+        lifecycle.notReadyReason =
+                lifecycle.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
+        lifecycle.rollback.ifPresent(pending -> pending.stopped().complete(data));
     }
 
     @Override

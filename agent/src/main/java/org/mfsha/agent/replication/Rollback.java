@@ -49,7 +49,7 @@ public final class Rollback {
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration LOAD_TIMEOUT = Duration.ofHours(6);
 
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final ReplicaDirStore store;
     private final Cluster cluster;
@@ -59,12 +59,12 @@ public final class Rollback {
     private String message = "the agent has restarted: `mfsha history` shows whether the rollback took place";
 
     Rollback(
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             ReplicaDirStore store,
             Cluster cluster,
             KnownConnections connections) {
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.thread = thread;
         this.store = store;
         this.cluster = cluster;
@@ -135,7 +135,7 @@ public final class Rollback {
     }
 
     private ActiveMaster requireServing() throws OperationException {
-        Optional<ActiveMaster> master = shared.state.ifServing();
+        Optional<ActiveMaster> master = lifecycle.state.ifServing();
         return RollbackRules.requireServing(
                 CoreClient.isServing(cluster.view().get()) ? master : Optional.empty(), cluster.isPaused());
     }
@@ -146,7 +146,7 @@ public final class Rollback {
         try {
             restore(request, master, master.position().version(), work);
             report(true, false, "stopping mfsmaster and restoring the metadata; clients wait");
-            SharedState.PendingRollback pending = thread.call(STEP_TIMEOUT, () -> stop(master));
+            ReplicaLifecycle.PendingRollback pending = thread.call(STEP_TIMEOUT, () -> stop(master));
             old = pending.stopped().get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             // Only now is it known which inode numbers and chunk IDs the restored metadata must reserve.
             MetadataFile restored = restore(request, master, old.nextVersion(), work);
@@ -156,7 +156,7 @@ public final class Rollback {
             throw new IOException("mfsmaster did not stop in time, so the metadata was not rolled back", e);
         } finally {
             thread.run("end the rollback", () -> {
-                shared.rollback = Optional.empty();
+                lifecycle.rollback = Optional.empty();
                 cluster.events().selfChanged();
             });
         }
@@ -186,19 +186,19 @@ public final class Rollback {
         }
     }
 
-    private SharedState.PendingRollback stop(ActiveMaster master) throws IOException, OperationException {
+    private ReplicaLifecycle.PendingRollback stop(ActiveMaster master) throws IOException, OperationException {
         if (!requireServing().equals(master)) {
             throw RollbackRules.cancelled();
         }
-        var pending = new SharedState.PendingRollback(
+        var pending = new ReplicaLifecycle.PendingRollback(
                 RollbackVersion.after(master.position().version()), new CompletableFuture<>());
-        shared.rollback = Optional.of(pending);
+        lifecycle.rollback = Optional.of(pending);
         master.master().kill();
         return pending;
     }
 
     private Path install(MetadataFile restored, DiskData old) throws IOException {
-        if (shared.rollback.isEmpty()) {
+        if (lifecycle.rollback.isEmpty()) {
             throw RollbackRules.cancelled();
         }
         Path directory = Files.createDirectory(store.nextReplicaDir());
@@ -207,8 +207,8 @@ public final class Rollback {
         DurableFile.fsyncParent(directory);
         DiskData data = DiskData.scan(directory, List.of(), old.lineage());
         store.saveLineage(directory, old.lineage());
-        ReplicaState before = shared.state;
-        shared.state = new ReplicaState.OnDisk(data);
+        ReplicaState before = lifecycle.state;
+        lifecycle.state = new ReplicaState.OnDisk(data);
         StandbySwap.release(before);
         return directory;
     }

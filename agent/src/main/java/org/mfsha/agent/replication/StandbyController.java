@@ -57,7 +57,7 @@ final class StandbyController {
     private static final int LEADER_POLLS = 60;
 
     private final Supplier<Config> config;
-    private final SharedState shared;
+    private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final ReplicaDirStore store;
     private final ReplicaBuilder builder;
@@ -65,7 +65,7 @@ final class StandbyController {
     private final MasterLauncher launcher;
     private final ReplicaThread.Work prepareTakeover;
     private final UnmanagedMaster unmanagedMaster;
-    private final EpochRollback rollback;
+    private final EpochUndo epochUndo;
     private final StandbyReadiness readiness;
     private final EventQueue events;
     private final StepDown stepDown;
@@ -91,7 +91,7 @@ final class StandbyController {
     /** @param prepareTakeover runs whenever a new standby has become hot */
     StandbyController(
             Supplier<Config> config,
-            SharedState shared,
+            ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             ReplicaDirStore store,
             ReplicaBuilder builder,
@@ -99,11 +99,11 @@ final class StandbyController {
             MasterLauncher launcher,
             ReplicaThread.Work prepareTakeover,
             UnmanagedMaster unmanagedMaster,
-            EpochRollback rollback,
+            EpochUndo epochUndo,
             StandbyReadiness readiness,
             Cluster cluster) {
         this.config = config;
-        this.shared = shared;
+        this.lifecycle = lifecycle;
         this.thread = thread;
         this.store = store;
         this.builder = builder;
@@ -111,15 +111,15 @@ final class StandbyController {
         this.launcher = launcher;
         this.prepareTakeover = prepareTakeover;
         this.unmanagedMaster = unmanagedMaster;
-        this.rollback = rollback;
+        this.epochUndo = epochUndo;
         this.readiness = readiness;
         this.events = cluster.events();
         this.stepDown = cluster.stepDown();
         this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
-        this.inputs = new AgentReplicaInputs(config, shared, builder, unmanagedMaster, cluster);
-        this.preparation = new LogPreparation(shared, thread, store, builder, sources);
+        this.inputs = new AgentReplicaInputs(config, lifecycle, builder, unmanagedMaster, cluster);
+        this.preparation = new LogPreparation(lifecycle, thread, store, builder, sources);
         builder.cancelLoadsWhile(buildExecutor::isObsolete);
-        this.replicator = new Replicator(config, shared, logFetchClient, unmanagedMaster, cluster);
+        this.replicator = new Replicator(config, lifecycle, logFetchClient, unmanagedMaster, cluster);
     }
 
     /**
@@ -136,7 +136,7 @@ final class StandbyController {
         LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
-            shared.followedLeader = Optional.of(replicator.locate(new KnownLeader(leader, lineage)));
+            lifecycle.followedLeader = Optional.of(replicator.locate(new KnownLeader(leader, lineage)));
             Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
             if (unmanaged.isPresent()) {
                 LOG.log(
@@ -147,10 +147,10 @@ final class StandbyController {
                         unmanaged.get().directory());
                 launcher.removeStaleVirtualIp();
             }
-            shared.rollback = Optional.empty();
+            lifecycle.rollback = Optional.empty();
             readiness.onNewLeader();
             store.rejectedEntries().clear();
-            reconcileUntilServing(shared.followedLeader.orElseThrow().leader(), LEADER_POLLS);
+            reconcileUntilServing(lifecycle.followedLeader.orElseThrow().leader(), LEADER_POLLS);
         });
     }
 
@@ -184,7 +184,8 @@ final class StandbyController {
         thread.run("fetch changelog entries from " + from, () -> {
             Event result;
             try {
-                Standby standby = shared.state
+                Standby standby = lifecycle
+                        .state
                         .ifHot()
                         .orElseThrow(() -> new IOException("this node no longer has a hot standby"));
                 new TailFetch(logFetchClient, from, upTo).applyTo(standby, () -> generation == fetchGeneration.get());
@@ -209,12 +210,12 @@ final class StandbyController {
     }
 
     private void executeSteps() throws IOException {
-        boolean more = shared.rollback.isEmpty() && !closed;
+        boolean more = lifecycle.rollback.isEmpty() && !closed;
         while (more) {
             more = switch (nextStep()) {
                 case Step.NoChange _ -> false;
                 case Step.Wait(String reason) -> {
-                    shared.notReadyReason = reason;
+                    lifecycle.notReadyReason = reason;
                     yield false;
                 }
                 case Step.BuildReplica build -> {
@@ -226,13 +227,13 @@ final class StandbyController {
                     yield false;
                 }
                 case Step.Replicate _ -> {
-                    // Closing a session can append more entries, so decide again afterwards.
-                    boolean hadSession = replicator.session().isPresent();
+                    // Closing a stream can append more entries, so decide again afterwards.
+                    boolean hadStream = replicator.stream().isPresent();
                     replicator.stop();
-                    if (!hadSession) {
+                    if (!hadStream) {
                         replicator.start(this::onReplicationFailed);
                     }
-                    yield hadSession || replicator.isReplicating();
+                    yield hadStream || replicator.isReplicating();
                 }
                 case Step.StopReplicating _ -> {
                     replicator.stop();
@@ -266,11 +267,11 @@ final class StandbyController {
 
     private Step nextStep() {
         return coordinator.next(
-                localData(), shared.followedLeader.map(FollowedLeader::leader), inputs, BootClock.nanos());
+                localData(), lifecycle.followedLeader.map(FollowedLeader::leader), inputs, BootClock.nanos());
     }
 
     private LocalData localData() {
-        return switch (shared.state) {
+        return switch (lifecycle.state) {
             case ReplicaState.NoData _ -> new LocalData.None();
             case ReplicaState.OnDisk(DiskData data) -> data.toLocalData();
             case ReplicaState.Receiving(ReceivedLog log) -> log.toLocalData(replicator.isReplicating());
@@ -283,30 +284,30 @@ final class StandbyController {
     /** Stops replicating, and stops the standby if there is one. The files stay in use. */
     private void stopFollowing(String reason) throws IOException {
         replicator.stop();
-        shared.notReadyReason = "rebuilding the replica: " + reason;
-        if (shared.state instanceof ReplicaState.Hot(Standby standby)) {
+        lifecycle.notReadyReason = "rebuilding the replica: " + reason;
+        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)) {
             LOG.log(
                     Level.WARNING,
                     "stopping the standby on replica {0}: {1}",
                     standby.replica().directory(),
                     reason);
             standby.stop();
-            shared.state = new ReplicaState.OnDisk(DiskData.of(standby));
-        } else if (shared.state instanceof ReplicaState.Receiving(ReceivedLog log)) {
+            lifecycle.state = new ReplicaState.OnDisk(DiskData.of(standby));
+        } else if (lifecycle.state instanceof ReplicaState.Receiving(ReceivedLog log)) {
             LOG.log(Level.WARNING, "no longer storing entries in replica {0}: {1}", log.directory(), reason);
-            shared.state = new ReplicaState.OnDisk(log.snapshot());
+            lifecycle.state = new ReplicaState.OnDisk(log.snapshot());
         }
     }
 
     /** Rebuilds the standby without the given entries, which stay in the replaced files. */
     void truncate(Step.Lost lost) throws IOException {
-        if (shared.state instanceof ReplicaState.Hot(Standby standby)
+        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().checkpointVersion() <= lost.fromVersion()) {
             String reason = "`mfsha failover` discards the diverged entries from version " + lost.fromVersion();
             stopFollowing(reason);
             DiskData data = DiskData.of(standby);
-            shared.state = new ReplicaState.OnDisk(data.truncatedAt(lost.fromVersion(), data.lineage()));
-            rollback.add(data.directory(), new QuarantineMarker(lost.fromVersion(), reason), data.lineage());
+            lifecycle.state = new ReplicaState.OnDisk(data.truncatedAt(lost.fromVersion(), data.lineage()));
+            epochUndo.add(data.directory(), new QuarantineMarker(lost.fromVersion(), reason), data.lineage());
             data.close();
             sources.tryReportLostChanges(data, lost);
             reconcile();
@@ -319,15 +320,15 @@ final class StandbyController {
      */
     void quarantine(String label, String reason) throws IOException {
         replicator.stop();
-        ReplicaState before = shared.state;
+        ReplicaState before = lifecycle.state;
         Path directory = before.ifUnloaded()
                 .map(DiskData::directory)
                 .orElseGet(() -> before.ifHot().orElseThrow().replica().directory());
         if (before.ifHot().isEmpty()) {
             buildExecutor.invalidate(); // A running build may be loading a copy of these files.
         }
-        shared.state = new ReplicaState.NoData();
-        shared.notReadyReason = "rebuilding the replica: " + reason;
+        lifecycle.state = new ReplicaState.NoData();
+        lifecycle.notReadyReason = "rebuilding the replica: " + reason;
         try { // The marker invalidates the replica even if the agent exits before the directory is moved.
             new QuarantineMarker(0, reason).write(directory);
         } catch (IOException e) {
@@ -338,9 +339,9 @@ final class StandbyController {
         LOG.log(Level.ERROR, "quarantined replica {0} as {1}: {2}", directory, quarantinePath, reason);
     }
 
-    private void onReplicationFailed(BooleanSupplier isCurrentSession, String reason, boolean diverged) {
+    private void onReplicationFailed(BooleanSupplier isCurrentStream, String reason, boolean diverged) {
         thread.run("replace a replica that cannot continue to replicate", () -> {
-            if (isCurrentSession.getAsBoolean()) {
+            if (isCurrentStream.getAsBoolean()) {
                 if (diverged) {
                     quarantine(ReplicaDirStore.DIFFERS, reason);
                 } else {
@@ -353,18 +354,18 @@ final class StandbyController {
     }
 
     private void startBuild(Step.BuildReplica step) {
-        Optional<String> reason = builder.versions(shared).installedTooOldReason();
+        Optional<String> reason = builder.versions(lifecycle).installedTooOldReason();
         if (reason.isPresent()) {
-            shared.notReadyReason =
+            lifecycle.notReadyReason =
                     reason.get(); // mfsmaster would exit every time it tried to load the leader's checkpoint.
         } else {
-            Optional<DiskData> data = shared.state.ifUnloaded();
-            ReplicaSources.BuildRequest request = sources.buildRequest(step, data, shared.followedLeader);
-            String description = shared.state.ifHot().isPresent()
+            Optional<DiskData> data = lifecycle.state.ifUnloaded();
+            ReplicaSources.BuildRequest request = sources.buildRequest(step, data, lifecycle.followedLeader);
+            String description = lifecycle.state.ifHot().isPresent()
                     ? request.description() + " to replace the current replica"
                     : request.description();
             if (buildExecutor.tryStart(description, request.build())) {
-                shared.notReadyReason = "building a replica " + description;
+                lifecycle.notReadyReason = "building a replica " + description;
                 reportedLoss = step.lost();
                 buildSource = step.source();
             }
@@ -386,12 +387,12 @@ final class StandbyController {
     }
 
     private void onBuildSucceeded(long buildId, Standby standby) throws IOException, InterruptedException {
-        if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(shared.state, standby)) {
+        if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(lifecycle.state, standby)) {
             StandbySwap.discard(standby, store, "it is no longer needed");
             reconcile();
             return;
         }
-        ReplicaState before = shared.state;
+        ReplicaState before = lifecycle.state;
         if (!commit(standby)) {
             buildExecutor.backOff();
             coordinator.onBuildFailed(buildSource);
@@ -404,7 +405,7 @@ final class StandbyController {
         coordinator.onReplicaBuilt();
         stepDown.onLoaded(standby.loadTime());
         store.rejectedEntries().clear();
-        shared.notReadyReason = "";
+        lifecycle.notReadyReason = "";
         LOG.log(
                 Level.INFO,
                 "hot standby is loaded at log position {0}, replica {1}",
@@ -432,14 +433,14 @@ final class StandbyController {
 
     /** Completes a new replica, and returns whether it has replaced the current data. Replication continues in it. */
     private boolean commit(Standby standby) {
-        if (shared.state.ifFollowing().isPresent() && !StandbySwap.copyBacklog(shared.state, standby)) {
+        if (lifecycle.state.ifFollowing().isPresent() && !StandbySwap.copyBacklog(lifecycle.state, standby)) {
             return false;
         }
         return replicator.replaceLog(standby, () -> {
             boolean complete = StandbySwap.commit(
-                    shared.state, standby, shared.followedLeader.map(FollowedLeader::leader), inputs);
+                    lifecycle.state, standby, lifecycle.followedLeader.map(FollowedLeader::leader), inputs);
             if (complete) {
-                shared.state = new ReplicaState.Hot(standby);
+                lifecycle.state = new ReplicaState.Hot(standby);
             }
             return complete;
         });
@@ -451,7 +452,7 @@ final class StandbyController {
      */
     private Optional<Step.Lost> lostChanges(ReplicaState state) {
         return state instanceof ReplicaState.OnDisk(DiskData data)
-                ? shared.followedLeader.flatMap(
+                ? lifecycle.followedLeader.flatMap(
                         leader -> ReplicaCoordinator.lostEntries(data.toLocalData(), leader.leader(), inputs))
                 : Optional.empty();
     }
@@ -468,7 +469,7 @@ final class StandbyController {
                     distrustLocalFiles(reason);
                 }
             }
-            shared.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
+            lifecycle.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
             events.selfChanged();
         } else {
             reconcile();
@@ -480,14 +481,14 @@ final class StandbyController {
      * Otherwise other nodes would wait for entries that this node cannot provide.
      */
     private void distrustLocalFiles(String reason) throws IOException {
-        if (shared.state instanceof ReplicaState.Receiving) {
+        if (lifecycle.state instanceof ReplicaState.Receiving) {
             stopFollowing(reason);
         }
-        if (!(shared.state instanceof ReplicaState.OnDisk(DiskData data))) {
+        if (!(lifecycle.state instanceof ReplicaState.OnDisk(DiskData data))) {
             return;
         }
         try {
-            shared.state = new ReplicaState.OnDisk(data.rescan());
+            lifecycle.state = new ReplicaState.OnDisk(data.rescan());
             data.close();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not scan replica {0}: {1}", data.directory(), e.getMessage());
@@ -500,7 +501,7 @@ final class StandbyController {
      * on the hour.
      */
     void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
-        if (shared.state.ifFollowing().equals(Optional.of(log)) && !closed) {
+        if (lifecycle.state.ifFollowing().equals(Optional.of(log)) && !closed) {
             if (log instanceof Standby standby) {
                 recordRejectedEntry(standby);
             }
@@ -515,7 +516,7 @@ final class StandbyController {
      * does not show that the files are damaged, and they still count as a valid copy of the leader's metadata.
      */
     private boolean isMasterTooOld() {
-        return builder.runningTooOldReason(shared).isPresent();
+        return builder.runningTooOldReason(lifecycle).isPresent();
     }
 
     /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
@@ -525,10 +526,10 @@ final class StandbyController {
 
     /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */
     private void quarantineOtherReplicas(Standby current) throws IOException {
-        if (!shared.state.ifHot().equals(Optional.of(current))) {
+        if (!lifecycle.state.ifHot().equals(Optional.of(current))) {
             return; // The standby has already been stopped, so the other replicas may still be needed.
         }
-        rollback.writePending(); // Write pending markers first, so that they move with their directories.
+        epochUndo.writePending(); // Write pending markers first, so that they move with their directories.
         for (Path other : store.replicaDirsExcept(List.of(current.replica().directory()))) {
             LOG.log(Level.INFO, "moved a replaced replica to {0}", store.archive(other, "replaced"));
         }
@@ -539,33 +540,34 @@ final class StandbyController {
      * the initial metadata may now be created or imported.
      */
     void check() throws IOException {
-        rollback.writePending();
-        Optional<KnownLeader> leader = shared.followedLeader
+        epochUndo.writePending();
+        Optional<KnownLeader> leader = lifecycle
+                .followedLeader
                 .map(FollowedLeader::leader)
                 .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
         if (leader.isPresent()) {
-            shared.followedLeader = Optional.of(replicator.locate(leader.get()));
+            lifecycle.followedLeader = Optional.of(replicator.locate(leader.get()));
         }
         int skipped = store.rejectedEntries().skippedCount();
         if (skipped != skippedEntries) {
             skippedEntries = skipped;
             coordinator.onEntrySkipped();
         }
-        ReplicaState before = shared.state;
+        ReplicaState before = lifecycle.state;
         executeSteps();
         fsyncInBackground();
-        Optional<ReplicaLog> log = shared.state.ifFollowing();
+        Optional<ReplicaLog> log = lifecycle.state.ifFollowing();
         boolean readinessChanged = log.isPresent() && readiness.check(log.get());
-        if (shared.state.ifServing().isPresent() || readiness.isCaughtUp()) {
-            shared.coldStart.onRecovered();
+        if (lifecycle.state.ifServing().isPresent() || readiness.isCaughtUp()) {
+            lifecycle.coldStart.onRecovered();
         }
-        if (readinessChanged || !shared.state.equals(before)) {
+        if (readinessChanged || !lifecycle.state.equals(before)) {
             events.selfChanged();
         }
     }
 
     private void fsyncInBackground() {
-        switch (shared.state) {
+        switch (lifecycle.state) {
             case ReplicaState.Hot(Standby standby) -> fsyncInBackground(standby, standby.changelog());
             case ReplicaState.Receiving(ReceivedLog log) -> fsyncInBackground(log, log.changelog());
             case ReplicaState.Serving(ActiveMaster activeMaster) ->
@@ -590,7 +592,7 @@ final class StandbyController {
      * as a source of changelog entries.
      */
     void markCorrupt(Path replicaDir) throws IOException {
-        if (shared.state instanceof ReplicaState.Hot(Standby standby)
+        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().directory().equals(replicaDir)) {
             quarantine(
                     ReplicaDirStore.DIFFERS, "verification found that the replica differs from the leader's metadata");
@@ -603,9 +605,9 @@ final class StandbyController {
      * not appended yet: they are appended before another node fetches them or this node takes over.
      */
     ReplicaStatus status() {
-        ReplicaState state = shared.state;
+        ReplicaState state = lifecycle.state;
         ReplicaStatus status = state.status();
-        Position appended = state instanceof ReplicaState.OnDisk ? shared.finalPosition() : status.position();
+        Position appended = state instanceof ReplicaState.OnDisk ? lifecycle.finalPosition() : status.position();
         long received = replicator.ackService().ackSender().receivedVersion();
         return new ReplicaStatus(
                 new Position(appended.epoch(), Math.max(appended.version(), received)),
@@ -627,7 +629,7 @@ final class StandbyController {
     /** Forgets the followed leader and abandons any replica build, because this node is about to take over. */
     void leaveStandbyRole() {
         buildExecutor.abandon();
-        shared.followedLeader = Optional.empty();
+        lifecycle.followedLeader = Optional.empty();
     }
 
     Replicator replicator() {

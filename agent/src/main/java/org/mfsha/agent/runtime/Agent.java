@@ -17,7 +17,8 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.DeletionEnvironment;
+import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
@@ -45,8 +46,8 @@ import org.mfsha.agent.replication.ReplicaController;
 import org.mfsha.agent.serving.LeaderController;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.agent.storage.InstanceLock;
-import org.mfsha.agent.storage.SessionNumber;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.Membership;
@@ -109,7 +110,7 @@ public final class Agent implements AutoCloseable {
         VoterState voterState = voterStateFile.loadAtStartup(dataPath);
         this.disk = new DiskMonitor(dataPath);
         this.inSyncWriter = new InSyncWriter(dataPath, disk);
-        long session = SessionNumber.next(dataPath);
+        long incarnation = IncarnationNumber.next(dataPath);
         var settings = new ElectionSettings(
                 config.cluster().voters().stream().map(Node::name).toList(), config.value(Key.LEASE_MILLIS));
         checkSettingsChange(settings, voterState);
@@ -122,8 +123,8 @@ public final class Agent implements AutoCloseable {
         var peers = new PeerTable();
         var recoveries = new RecoveryTracker();
         this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, peerFilter);
-        var network = new Network(members, peerFilter, keys, session, dispatcher);
-        var deletions = new DeletionRecord(
+        var network = new Network(members, peerFilter, keys, incarnation, dispatcher);
+        var deletions = new DeletionProtocol(
                 new DeletionEnvironment(members, view, network),
                 Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 BootClock.nanos());

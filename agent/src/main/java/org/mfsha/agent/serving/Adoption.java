@@ -22,8 +22,8 @@ import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
- * Stops the unmanaged mfsmaster on this host so that a {@link Takeover} can replace it. Its clients notice only a short
- * delay.
+ * Stops the unmanaged mfsmaster on this host so that a {@link StandbyPromotion} can replace it. Its clients notice only
+ * a short delay.
  *
  * <p>Until the process is killed, every step is reversible and safe against a crash of the agent: the firewall rule
  * that blocks clients expires automatically, the virtual IP stays in place, and the standby has not entered the new

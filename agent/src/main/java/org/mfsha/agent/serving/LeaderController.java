@@ -192,7 +192,7 @@ public final class LeaderController {
             }
             LOG.log(Level.ERROR, "takeover failed", e);
             String reason = Failures.message(e);
-            replica.rollBack(standby, request.lineage(), reason);
+            replica.undo(standby, request.lineage(), reason);
             thread.runAfter(backoff.recordFailure(reason), events::selfChanged);
             return Optional.of(reason);
         }
@@ -242,8 +242,9 @@ public final class LeaderController {
                     launcher,
                     () -> leaseOf(epoch).isPresent(),
                     request.phases());
-            var takeover = new Takeover(virtualIp, Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS)), lost);
-            Takeover.TakeoverResult result = takeover.run(
+            var takeover =
+                    new StandbyPromotion(virtualIp, Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS)), lost);
+            StandbyPromotion.Result result = takeover.run(
                     standby,
                     request.lineage(),
                     takeoverLease(epoch),
@@ -341,8 +342,8 @@ public final class LeaderController {
         return leaseOf(epoch).map(Lease::untilNanos).orElse(EXPIRED);
     }
 
-    private Takeover.Lease takeoverLease(long epoch) {
-        return new Takeover.Lease() {
+    private StandbyPromotion.Lease takeoverLease(long epoch) {
+        return new StandbyPromotion.Lease() {
             @Override
             public long expiryNanos() {
                 return leaseUntilNanos(epoch);

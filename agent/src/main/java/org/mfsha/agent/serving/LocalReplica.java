@@ -35,7 +35,7 @@ public interface LocalReplica {
      * Ends the standby role. If the standby replicates from an unmanaged mfsmaster, runs the {@link Adoption} first.
      *
      * @param leaseUntilNanos supplies the current lease expiry on {@code CLOCK_BOOTTIME}
-     * @throws IOException if there is no hot standby or the adoption has failed; there is nothing to roll back
+     * @throws IOException if there is no hot standby or the adoption has failed; there is nothing to undo
      */
     Detached detachStandby(TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException;
@@ -49,7 +49,7 @@ public interface LocalReplica {
      *
      * @param lineage the lineage of the failed takeover
      */
-    void rollBack(Standby standby, Lineage lineage, String reason);
+    void undo(Standby standby, Lineage lineage, String reason);
 
     /** Records that only the files of the serving master remain. The caller then closes it. */
     void onStoppedServing(ActiveMaster activeMaster, String reason);

@@ -6,9 +6,9 @@
  * {@link org.mfsha.agent.serving.LocalReplica}, which the {@code replication} package implements. Its blocking work
  * runs on the {@link org.mfsha.agent.serving.ReplicaThread}, which it shares with the standby role.
  *
- * <p>{@link org.mfsha.agent.serving.Takeover} implements the final steps of the protocol, in this order: persist the
- * epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening, and
- * announce the virtual IP.
+ * <p>{@link org.mfsha.agent.serving.StandbyPromotion} implements the final steps of the protocol, in this order:
+ * persist the epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening,
+ * and announce the virtual IP.
  *
  * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
  * that mfsmaster responds, broadcasts the list of connections that the next leader will need

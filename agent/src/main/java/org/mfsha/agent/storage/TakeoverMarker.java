@@ -41,7 +41,7 @@ public final class TakeoverMarker {
      *
      * @param firstVersion the first version of the epoch
      */
-    public boolean canRollBack(Path replicaDir, long epoch, long firstVersion) throws IOException {
+    public boolean canUndo(Path replicaDir, long epoch, long firstVersion) throws IOException {
         if (Files.notExists(file)) {
             return false;
         }

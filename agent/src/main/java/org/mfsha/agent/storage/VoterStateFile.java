@@ -49,14 +49,14 @@ public final class VoterStateFile {
 
     /**
      * Loads the voter state at agent startup, creating it on the first start. Must be called before
-     * {@link SessionNumber#next}, so that a node with a session number always has a voter state, even after a crash
-     * between the two calls.
+     * {@link IncarnationNumber#next}, so that a node with an incarnation number always has a voter state, even after a
+     * crash between the two calls.
      *
-     * @param dataPath the directory that contains the session number of the previous start
+     * @param dataPath the directory that contains the incarnation number of the previous start
      * @throws IOException see {@link #initialize} for the first start and {@link #load} for later starts
      */
     public VoterState loadAtStartup(Path dataPath) throws IOException {
-        return SessionNumber.isFirst(dataPath) ? initialize() : load();
+        return IncarnationNumber.isFirst(dataPath) ? initialize() : load();
     }
 
     /**

@@ -18,7 +18,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
 import org.mfsha.moosefs.recovery.Deletion;
 
 /**
- * Runs the {@link DeletionRecord}s of a cluster on virtual time, with faults that a seed determines. The election is
+ * Runs the {@link DeletionProtocol}s of a cluster on virtual time, with faults that a seed determines. The election is
  * reduced to its guarantee that leases never overlap. Times are nanoseconds. The invariants are:
  *
  * <ul>
@@ -42,7 +42,7 @@ final class DeletionSimulation {
     private static final long VERIFIER_INTERVAL = millis(250);
     private static final long MAX_DELETION_TIME = millis(4000);
     private static final long MAX_STOP_DELAY = millis(1500);
-    private static final long RETRY = DeletionRecord.RETRY.toNanos();
+    private static final long RETRY = DeletionProtocol.RETRY.toNanos();
     private static final long ROUND_TRIP = 2 * (SimulatedDatagrams.LATENCY + TICK);
 
     /** The workload keeps the records smaller than this. */
@@ -55,7 +55,7 @@ final class DeletionSimulation {
     private static final long RELEASE_BOUND = 2 * RETRY + ROUND_TRIP;
 
     /** A refresh that has just passed an entry ends, pauses, and sends the whole record again within this time. */
-    private static final long REFRESH_BOUND = DeletionRecord.REFRESH_INTERVAL + 2 * MAX_PAGES * RETRY + ROUND_TRIP;
+    private static final long REFRESH_BOUND = DeletionProtocol.REFRESH_INTERVAL + 2 * MAX_PAGES * RETRY + ROUND_TRIP;
 
     private final SplittableRandom random;
     private final SimulatedDatagrams network;
@@ -90,9 +90,9 @@ final class DeletionSimulation {
         }
     }
 
-    private final class Node implements DeletionRecord.Environment {
+    private final class Node implements DeletionProtocol.Environment {
         final String name;
-        DeletionRecord record;
+        DeletionProtocol record;
         List<String> peers;
         List<Deletion> inspected = List.of();
 
@@ -103,7 +103,7 @@ final class DeletionSimulation {
         void restart() {
             serving.stream().filter(each -> each.node == this).toList().forEach(Leader::stop);
             peers = nodes.keySet().stream().filter(peer -> !peer.equals(name)).toList();
-            record = new DeletionRecord(this, Duration.ofNanos(LEASE), now);
+            record = new DeletionProtocol(this, Duration.ofNanos(LEASE), now);
             peers.forEach(peer -> record.reported(peer, true));
         }
 
@@ -164,7 +164,7 @@ final class DeletionSimulation {
     /** One period of service of a node, with its mfsmaster, its DeferralLoop and its DeletionVerifier. */
     private final class Leader {
         final Node node;
-        final DeletionRecord record;
+        final DeletionProtocol record;
         final List<Long> connections =
                 new ArrayList<>(Stream.generate(() -> ++lastConnection).limit(2).toList());
         final Deque<Command> held = new ArrayDeque<>();
@@ -287,7 +287,7 @@ final class DeletionSimulation {
             Optional<Command> oldest = Optional.ofNullable(held.peekFirst());
             if (oldest.isPresent()) {
                 long waited = now - Math.max(oldest.get().offeredAt, lastWithoutLease);
-                mayIgnoreQuorum |= waited >= LEASE + DeletionRecord.HOLD_MARGIN;
+                mayIgnoreQuorum |= waited >= LEASE + DeletionProtocol.HOLD_MARGIN;
             }
             record.advance(now);
             if (!faulty && !held.isEmpty()) {
@@ -391,7 +391,7 @@ final class DeletionSimulation {
         deleting = false;
         pass(ELECTION_BOUND + RELEASE_BOUND);
         check(leader.held.isEmpty(), "commands are still held");
-        pass(DeletionRecord.COLLECTION_GRACE + MAX_PAGES * ROUND_TRIP);
+        pass(DeletionProtocol.COLLECTION_GRACE + MAX_PAGES * ROUND_TRIP);
         check(leader.collected, "the records have not been collected");
 
         pass(Math.max(MAX_DELETION_TIME, MAX_STOP_DELAY + SimulatedDatagrams.MAX_DELAY) + 2 * VERIFIER_INTERVAL);
@@ -399,8 +399,8 @@ final class DeletionSimulation {
         check(leader.record.inherited().isEmpty(), "deletions are still inherited");
 
         // A node that has missed the removal of an entry keeps it until it expires.
-        now += DeletionRecord.LIFETIME;
-        leader.leaseUntil += DeletionRecord.LIFETIME;
+        now += DeletionProtocol.LIFETIME;
+        leader.leaseUntil += DeletionProtocol.LIFETIME;
         pass(REFRESH_BOUND);
         for (Node node : nodes.values()) {
             List<Deletion> left = node.page(List.of());

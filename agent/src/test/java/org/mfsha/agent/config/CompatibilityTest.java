@@ -41,7 +41,7 @@ import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.InSyncFile;
-import org.mfsha.agent.storage.SessionNumber;
+import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
@@ -104,7 +104,7 @@ final class CompatibilityTest {
             assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
             assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
         }
-        assertThat(SessionNumber.next(data)).isGreaterThan(1);
+        assertThat(IncarnationNumber.next(data)).isGreaterThan(1);
         assertThat(TakeoverHistory.open(data).all()).hasSize(3);
         assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
                 .isNotEmpty();
@@ -209,6 +209,6 @@ final class CompatibilityTest {
 
         assertThat(new DatagramSecurity(keys, "m1", 1, new SecureRandom())
                         .decrypt(datagram, datagram.length, Optional.of(InetAddress.getLoopbackAddress()), 0))
-                .isEqualTo(new DecryptResult.UnknownSession("m2"));
+                .isEqualTo(new DecryptResult.UnknownIncarnation("m2"));
     }
 }

@@ -72,7 +72,7 @@ final class ReceivedLogTest {
     }
 
     @Test
-    void sessionContinuesInAReplacementThatIsAheadButDoesNotLabelItsDivergedEntries() throws IOException {
+    void streamContinuesInAReplacementThatIsAheadButDoesNotLabelItsDivergedEntries() throws IOException {
         var current = new CurrentLog(ReceivedLog.continuing(scan(), 17, store).orElseThrow());
         Files.delete(store.leaderLog(7));
         replica = ArchiveFixtures.writeReplica(store.nextReplicaDir(), SEVEN, 10, 18);

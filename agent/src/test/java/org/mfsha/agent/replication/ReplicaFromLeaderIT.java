@@ -25,7 +25,7 @@ import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.PhaseTimer;
-import org.mfsha.agent.serving.Takeover;
+import org.mfsha.agent.serving.StandbyPromotion;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.RejectedEntries;
@@ -75,7 +75,7 @@ final class ReplicaFromLeaderIT {
             opened.add(standby);
             var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);
-            opened.add(new Takeover(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
+            opened.add(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
                     .run(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())
                     .leaderLog());
             virtualIp.stopAnnouncing();
@@ -126,17 +126,19 @@ final class ReplicaFromLeaderIT {
             var newer = new MasterRelease(new MooseVersion(installed.version().major(), 99, 0), installed.format());
             var peers = new PeerTable();
             peers.accept(LEADER, 1, PeerStatuses.ofLeaderWith(newer), true);
-            var shared = new SharedState(
+            var lifecycle = new ReplicaLifecycle(
                     peers, ColdStartMarker.open(host.config().local().dataPath()));
-            shared.followedLeader = Optional.of(following(FIRST));
+            lifecycle.followedLeader = Optional.of(following(FIRST));
             RejectedEntries rejections = host.store().rejectedEntries();
             try {
                 rejections.rejected(new RejectedEntry(900, "1700000000|FLOCK", "error: 32 (Data mismatch)"));
-                assertThat(builder().versions(shared).installedTooOldReason()).isPresent();
+                assertThat(builder().versions(lifecycle).installedTooOldReason())
+                        .isPresent();
 
                 rejections.skip(900);
 
-                assertThat(builder().versions(shared).installedTooOldReason()).isEmpty();
+                assertThat(builder().versions(lifecycle).installedTooOldReason())
+                        .isEmpty();
             } finally {
                 rejections.clear();
             }
@@ -193,7 +195,7 @@ final class ReplicaFromLeaderIT {
                 new KnownLeader(LEADER, lineage), Route.to(new InetSocketAddress("10.0.0.1", 9419)), false);
     }
 
-    private record LongLease() implements Takeover.Lease {
+    private record LongLease() implements StandbyPromotion.Lease {
         @Override
         public long expiryNanos() {
             return BootClock.nanos() + Duration.ofMinutes(5).toNanos();

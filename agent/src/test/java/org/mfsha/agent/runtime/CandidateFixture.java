@@ -28,7 +28,8 @@ import java.util.function.UnaryOperator;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.DeletionEnvironment;
+import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
@@ -402,7 +403,7 @@ final class CandidateFixture implements AutoCloseable {
                 view,
                 TakeoverHistory.open(root),
                 new KnownChunkservers(),
-                new DeletionRecord(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
+                new DeletionProtocol(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
                 new StepDown(members, network, peers, events, view),
                 new CountDownLatch(1));
     }

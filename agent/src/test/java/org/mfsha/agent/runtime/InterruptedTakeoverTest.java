@@ -21,7 +21,7 @@ final class InterruptedTakeoverTest {
     private Path copy;
 
     @Test
-    void rollsBackIfMasterHasWrittenNothing() throws Exception {
+    void undoesIfMasterHasWrittenNothing() throws Exception {
         Path replicaDir = exitAt("open gate");
         assertThat(CandidateFixture.endOfChangelog(replicaDir)).isGreaterThan(END);
 

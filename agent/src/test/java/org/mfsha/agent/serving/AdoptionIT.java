@@ -98,7 +98,7 @@ final class AdoptionIT {
             assertThat(hasVirtualIp()).isTrue();
 
             SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
-            open(new Takeover(virtualIp, TIMEOUT, LostTail.NONE)
+            open(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.NONE)
                     .run(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())
                     .leaderLog());
             virtualIp.stopAnnouncing();
@@ -196,7 +196,7 @@ final class AdoptionIT {
         return BootClock.nanos() + Duration.ofSeconds(20).toNanos();
     }
 
-    private record Lease(long expiryNanos) implements Takeover.Lease {
+    private record Lease(long expiryNanos) implements StandbyPromotion.Lease {
         @Override
         public void onGuardArmed() {
             // The lease is never renewed.

@@ -47,7 +47,7 @@ final class VoterStateFileTest {
     void repeatsInterruptedFirstStartButRequiresFileOnLaterStarts() throws IOException {
         assertThat(new VoterStateFile(file()).loadAtStartup(directory)).isEqualTo(VoterState.INITIAL);
         assertThat(new VoterStateFile(file()).loadAtStartup(directory)).isEqualTo(VoterState.INITIAL);
-        SessionNumber.next(directory);
+        IncarnationNumber.next(directory);
         assertThat(new VoterStateFile(file()).loadAtStartup(directory)).isEqualTo(VoterState.INITIAL);
         Files.delete(file());
 

@@ -220,7 +220,7 @@ final class ExternalLeader extends ExternalRole {
     }
 
     /**
-     * Rolls back the epoch after mfsmaster failed to start. The epoch served no clients and was not announced to any
+     * Undoes the epoch after mfsmaster failed to start. The epoch served no clients and was not announced to any
      * other node.
      */
     void onFailed(Event.MasterFailed event) {

@@ -15,7 +15,7 @@ public record Lineage(List<EpochRecord> records) {
     private static final int MAX_RECORDS = 48;
     /**
      * From this length on, {@link #isFirstLog} assumes that old records were dropped. It is well below {@link
-     * #MAX_RECORDS}, because rolling back an epoch shortens a lineage that was truncated before.
+     * #MAX_RECORDS}, because undoing an epoch shortens a lineage that was truncated before.
      */
     private static final int POSSIBLY_TRUNCATED_RECORDS = 16;
 

@@ -23,7 +23,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link RolledBackWrites} the requests that
+ * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link UndoneWrites} the requests that
  * fail. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly one
  * reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
@@ -61,7 +61,7 @@ public final class RecoveryPolicy {
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
-    private final RolledBackWrites rolledBack;
+    private final UndoneWrites undone;
     private final ResentCreates resentCreates;
     private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
@@ -116,7 +116,7 @@ public final class RecoveryPolicy {
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
-        this.rolledBack = new RolledBackWrites(inherited, now);
+        this.undone = new UndoneWrites(inherited, now);
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
@@ -129,8 +129,8 @@ public final class RecoveryPolicy {
     }
 
     /** Records the chunks that the takeover has removed from their files, so that writes to them fail. */
-    public void chunksRolledBack(List<ChunkResolution.RolledBack> chunks) {
-        chunks.forEach(rolledBack::add);
+    public void chunksUndone(List<ChunkResolution.Undone> chunks) {
+        chunks.forEach(undone::add);
     }
 
     /**
@@ -205,7 +205,7 @@ public final class RecoveryPolicy {
             }
         } else if (!client.isHandedOver()) {
             Optional<Packet> refusal =
-                    resent.refusal(client, packet, now).or(() -> rolledBack.refusal(client.session(), packet));
+                    resent.refusal(client, packet, now).or(() -> undone.refusal(client.session(), packet));
             if (refusal.isPresent()) {
                 client.endpoint.toClient(refusal.get());
                 return;
@@ -370,7 +370,7 @@ public final class RecoveryPolicy {
     private boolean awaitsClients(long now) {
         return !inheritedLocks.isEmpty()
                 || !bufferedWrites.isEmpty()
-                || rolledBack.awaited(now).findAny().isPresent()
+                || undone.awaited(now).findAny().isPresent()
                 || scheduler.overtaken.awaitsWrites(now)
                 || scheduler.delaysWriteEnd()
                 // The proxy must see the result of a resent write. Otherwise it could not report to the next leader how
@@ -432,7 +432,7 @@ public final class RecoveryPolicy {
                         inheritedLocks.describe(now),
                         scheduler.overtaken.describe(now),
                         bufferedWrites.describe(),
-                        rolledBack.awaited(now),
+                        undone.awaited(now),
                         chunkRepair.describe())
                 .flatMap(events -> events);
     }

@@ -276,7 +276,7 @@ final class ChunkHistory {
 
     /**
      * Applies the changelog from the given version to the traces. They are stored only after the last entry has been
-     * read, because any later entry can show that a rollback is unsafe.
+     * read, because any later entry can show that an undo is unsafe.
      */
     private void follow(long fromVersion, List<Trace> started) throws IOException {
         source.readEntries(fromVersion, entry -> {

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.takeover.ChunkHistory.Position;
 import org.mfsha.moosefs.takeover.ChunkHistory.Trace;
-import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
+import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
 import org.mfsha.moosefs.takeover.ChunkResolution.Unverified;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
@@ -35,7 +35,7 @@ import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
  *   <li>If all chunkservers answer and none has executed it, no mount was allowed to write. The file gets its previous
  *       chunk back, or the chunk its previous version.
  *   <li>Otherwise, only a chunkserver that does not answer can have executed it. The duplication of a chunk is still
- *       rolled back if the worst result is that an unfinished write fails. A version increase is not undone. The next
+ *       undone if the worst result is that an unfinished write fails. A version increase is not undone. The next
  *       write would increase the version again, and the outdated copy on the absent chunkserver would then count as
  *       valid.
  * </ul>
@@ -228,15 +228,15 @@ public final class ChunkOperationCheck {
     }
 
     /**
-     * Returns whether a duplication may be rolled back although a chunkserver that does not answer may have executed
+     * Returns whether a duplication may be undone although a chunkserver that does not answer may have executed
      * it.
      *
-     * <p>The rollback loses no confirmed data if the changelog is complete, because a mount confirms data to its
+     * <p>The undo loses no confirmed data if the changelog is complete, because a mount confirms data to its
      * application only after the end of the write is logged (writedata.c, write_worker). At least one chunkserver
      * outside the lost host must have answered, if there is one. Silence from all of them indicates a firewall or a
      * power failure, and not a lost command.
      */
-    private boolean mayRollBackInDoubt(ChunkOperation operation) {
+    private boolean mayUndoInDoubt(ChunkOperation operation) {
         return !chunkservers.isEmpty()
                 && (survivorAnswered || chunkservers.stream().allMatch(this::isOnLostHost))
                 && end.canFailWrites()
@@ -248,7 +248,7 @@ public final class ChunkOperationCheck {
     private final class Resolver {
         private final ChunkHistory history;
         private final List<String> entries = new ArrayList<>();
-        private final List<RolledBack> rolledBack = new ArrayList<>();
+        private final List<Undone> undone = new ArrayList<>();
         private final Set<Long> emptyChunks = new HashSet<>();
         private final List<Unverified> unverified = new ArrayList<>();
         private String failure = "";
@@ -275,17 +275,17 @@ public final class ChunkOperationCheck {
                     report(operation, "the chunk was left unchanged");
                 }
             }
-            rollBack(select(newChunks));
-            return new ChunkResolution(entries, rolledBack, emptyChunks, unverified);
+            undo(select(newChunks));
+            return new ChunkResolution(entries, undone, emptyChunks, unverified);
         }
 
         /**
-         * Returns those of the given chunk creations that are to be rolled back, and records the others as unverified,
+         * Returns those of the given chunk creations that are to be undone, and records the others as unverified,
          * for the report to the operator.
          */
         private List<ChunkOperation> select(List<ChunkOperation> newChunks) {
             Set<ChunkOperation> eligible = newChunks.stream()
-                    .filter(operation -> isCertainlyLost(operation) || mayRollBackInDoubt(operation))
+                    .filter(operation -> isCertainlyLost(operation) || mayUndoInDoubt(operation))
                     .collect(Collectors.toSet());
             try {
                 history.searchRecentEntries(newChunks);
@@ -298,7 +298,7 @@ public final class ChunkOperationCheck {
                 Trace trace = history.of(operation);
                 long previous = trace.previous.orElse(-1);
                 if (previous == 0 && !isCertainlyLost(operation)) {
-                    // The new chunk replaces no data, so a rollback would save nothing and could fail a write that is
+                    // The new chunk replaces no data, so an undo would save nothing and could fail a write that is
                     // in progress.
                     if (operation.entryVersion() >= end.lastGapVersion()) {
                         emptyChunks.add(operation.chunk());
@@ -325,7 +325,7 @@ public final class ChunkOperationCheck {
          * exactly: ROLLBACK aborts the replay if the file no longer exists, and does not check that the file has the
          * chunk (filesystem.c).
          */
-        private void rollBack(List<ChunkOperation> selected) {
+        private void undo(List<ChunkOperation> selected) {
             List<ChunkOperation> unlocated = selected.stream()
                     .filter(operation -> history.of(operation).mayBeShared || !isStillInItsFile(operation))
                     .toList();
@@ -355,7 +355,7 @@ public final class ChunkOperationCheck {
                     entries.add(ROLLBACK.format(at.inode(), at.index(), previous, operation.chunk()));
                 }
                 if (!positions.isEmpty()) {
-                    rolledBack.add(new RolledBack(operation, !isCertainlyLost(operation)));
+                    undone.add(new Undone(operation, !isCertainlyLost(operation)));
                 }
                 if (located.isEmpty() && unlocated.contains(operation)) {
                     report(operation, replaces(previous) + ", but not all files that have it were found: " + failure);
@@ -373,7 +373,7 @@ public final class ChunkOperationCheck {
         }
 
         /**
-         * Returns whether a rollback could destroy the only copy of the file's data. That is the case if a chunkserver
+         * Returns whether an undo could destroy the only copy of the file's data. That is the case if a chunkserver
          * may have created the duplicate, and the original chunk may have been deleted since.
          */
         private boolean mayBeOnlyCopy(ChunkOperation operation) {

@@ -13,7 +13,7 @@ import org.mfsha.moosefs.layout.Fields;
  *
  * <p>mfsmaster logs nothing when a command succeeds. Only the end of the write or truncation, or the next write to the
  * chunk, shows that a copy exists. An operation is also forgotten when its chunk lock expires. It must have succeeded
- * by then, because mfsmaster logs a rollback within seconds if a chunkserver does not reply (chunks.c,
+ * by then, because mfsmaster logs a ROLLBACK within seconds if a chunkserver does not reply (chunks.c,
  * chunk_remove_disconnected_chunks).
  *
  * <p>The versions can be wrong, because a {@code REPAIR} entry does not name its chunk, and MooseFS 3 corrects versions
@@ -71,7 +71,7 @@ final class ChunkOperationTracker implements Tracker, AutoCloseable {
             case ADD -> versions.put(entry.number(0), entry.number(1) & VERSION_MASK);
             case UNLOCK, DELETE -> operations.remove(entry.number(0));
             case ROLL_BACK -> {
-                // A rollback restores the file's previous chunk, but not a chunk's previous version.
+                // A ROLLBACK restores the file's previous chunk, but not a chunk's previous version.
                 if (entry.number(2) != entry.number(3)) {
                     operations.remove(entry.number(3));
                 }

@@ -7,21 +7,21 @@ import java.util.Set;
  * The result of a {@link ChunkOperationCheck}. Immutable.
  *
  * @param entries the changelog entries that undo the lost operations, without their timestamps
- * @param rolledBack the operations whose new chunks the entries remove from their files
+ * @param undone the operations whose new chunks the entries remove from their files
  * @param emptyChunks the chunks that were allocated for a hole or at the end of a file, and that no chunkserver may
  *     have created
- * @param unverified the operations that may have left a chunk without a valid copy, or whose rollback may have aborted
+ * @param unverified the operations that may have left a chunk without a valid copy, or whose undo may have aborted
  *     a client's write
  */
 public record ChunkResolution(
-        List<String> entries, List<RolledBack> rolledBack, Set<Long> emptyChunks, List<Unverified> unverified) {
+        List<String> entries, List<Undone> undone, Set<Long> emptyChunks, List<Unverified> unverified) {
     /** The result if the chunkservers have executed every operation, so that there is nothing to undo or report. */
     public static final ChunkResolution NONE = new ChunkResolution(List.of(), List.of(), Set.of(), List.of());
 
     /** Copies the collections. */
     public ChunkResolution {
         entries = List.copyOf(entries);
-        rolledBack = List.copyOf(rolledBack);
+        undone = List.copyOf(undone);
         emptyChunks = Set.copyOf(emptyChunks);
         unverified = List.copyOf(unverified);
     }
@@ -31,7 +31,7 @@ public record ChunkResolution(
      *
      * @param mayExist whether a chunkserver that did not answer may have the chunk, and a mount may be writing to it
      */
-    public record RolledBack(ChunkOperation operation, boolean mayExist) {}
+    public record Undone(ChunkOperation operation, boolean mayExist) {}
 
     /**
      * An operation that must be reported to the operator.

@@ -322,10 +322,10 @@ public final class TakeoverEntries implements AutoCloseable {
                 .forEach(id -> texts.add(seconds + "|" + SESDISCONNECTED.format(id)));
         locks.unlockedAfter(nowSeconds).forEach(chunkId -> texts.add(nowSeconds + "|" + UNLOCK.format(chunkId)));
         resolution.entries().forEach(entry -> texts.add(nowSeconds + "|" + entry));
-        Set<Long> rolledBack = rolledBackChunks();
+        Set<Long> undone = undoneChunks();
         List<OpenWrite> writes = new ArrayList<>();
         for (ChunkLock lock : locks.locksAt(seconds)) {
-            if (rolledBack.contains(lock.chunkId())) {
+            if (undone.contains(lock.chunkId())) {
                 continue;
             }
             boolean unlock = switch (lock.cause()) {
@@ -357,9 +357,9 @@ public final class TakeoverEntries implements AutoCloseable {
         return new Plan(entries, inherited(writes, seconds), safe, previous);
     }
 
-    private Set<Long> rolledBackChunks() {
-        return resolution.rolledBack().stream()
-                .map(rolledBack -> rolledBack.operation().chunk())
+    private Set<Long> undoneChunks() {
+        return resolution.undone().stream()
+                .map(undone -> undone.operation().chunk())
                 .collect(Collectors.toSet());
     }
 
@@ -382,8 +382,8 @@ public final class TakeoverEntries implements AutoCloseable {
     private InheritedState inherited(List<OpenWrite> writes, long nowSeconds) {
         OpenInodes open = locks.openInodes();
         List<InheritedState.RecentWrite> recent = new ArrayList<>(locks.recentWrites(lastSeconds));
-        Set<Long> rolledBack = rolledBackChunks();
-        recent.removeIf(write -> rolledBack.contains(write.chunkId()));
+        Set<Long> undone = undoneChunks();
+        recent.removeIf(write -> undone.contains(write.chunkId()));
         boolean exact = locks.hasAllOpenFiles();
         Set<Long> awaited = Stream.concat(open.sessions().stream(), exact ? Stream.of() : sessions.existing().stream())
                 .filter(id ->

@@ -85,8 +85,8 @@ final class Leader {
         tick();
     }
 
-    void chunksRolledBack(List<ChunkResolution.RolledBack> chunks) {
-        policy.chunksRolledBack(chunks);
+    void chunksUndone(List<ChunkResolution.Undone> chunks) {
+        policy.chunksUndone(chunks);
     }
 
     /** Puts the proxy into a new connection, unless mfsmaster has the client port. */

@@ -416,7 +416,7 @@ final class Simulation {
             if (proxied) {
                 leader = Optional.of(
                         new Leader(this, master, plan.inherited(), plan.mounts(), complete, carriedOver, predecessor));
-                leader.get().chunksRolledBack(chunks.rolledBack());
+                leader.get().chunksUndone(chunks.undone());
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);
             }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.layout.FileChunks;
-import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
+import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
 import org.mfsha.moosefs.takeover.ChunkResolution.Unverified;
 import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
@@ -169,7 +169,7 @@ class ChunkOperationCheckTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"UNLINK(1,g):6", "EMPTYTRASH(1):1,0,6", "LENGTH(6,0,1)", "SNAPSHOT(0,1,g,4,0,0,0,0):0,1,0,0,0"})
-    void rollsBackInDoubtOnlyToChunkThatAFileStillHas(String removal) throws IOException {
+    void undoesInDoubtOnlyToChunkThatAFileStillHas(String removal) throws IOException {
         log(DUPLICATION + " " + removal);
         restored.put(5L, 2000L);
 
@@ -217,7 +217,7 @@ class ChunkOperationCheckTest {
     }
 
     @Test
-    void rolledBackWriteIsNeitherAwaitedNorAnnouncedToOtherMounts() throws IOException {
+    void undoneWriteIsNeitherAwaitedNorAnnouncedToOtherMounts() throws IOException {
         log(DUPLICATION);
 
         ChunkResolution resolution = resolve(ABSENT, ABSENT);
@@ -227,7 +227,7 @@ class ChunkOperationCheckTest {
         assertThat(plan.inherited().writes()).isEmpty();
         assertThat(plan.inherited().recentWrites()).isEmpty();
         assertThat(resolution.unverified()).isEmpty();
-        assertThat(resolution.rolledBack()).extracting(RolledBack::mayExist).containsExactly(false);
+        assertThat(resolution.undone()).extracting(Undone::mayExist).containsExactly(false);
     }
 
     @ParameterizedTest
@@ -273,7 +273,7 @@ class ChunkOperationCheckTest {
     }
 
     @Test
-    void rollsBackSnapshotsThatWereMadeAfterTheLostDuplication() throws IOException {
+    void undoesSnapshotsThatWereMadeAfterTheLostDuplication() throws IOException {
         log(DUPLICATION + " " + SNAPSHOT);
         restored.putAll(Map.of(5L, 2000L, 8L, 70L, 9L, 2000L));
 
@@ -285,7 +285,7 @@ class ChunkOperationCheckTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"LENGTH(5,0,1)", "RELEASE(1,5)", "RELEASE(1,5) UNLINK(1,f):5 ACQUIRE(1,5)", "APPEND(5,6,0,0)"})
-    void doesNotRollBackFileThatNoLongerHasTheChunk(String after) throws IOException {
+    void doesNotUndoFileThatNoLongerHasTheChunk(String after) throws IOException {
         log(DUPLICATION + " " + after);
 
         assertThat(resolve(ABSENT, ABSENT)).isEqualTo(ChunkResolution.NONE);
@@ -308,7 +308,7 @@ class ChunkOperationCheckTest {
     }
 
     @Test
-    void rollsBackOpenFileEvenIfItsSnapshotsCannotBeFound() throws IOException {
+    void undoesOpenFileEvenIfItsSnapshotsCannotBeFound() throws IOException {
         restoreFails = true;
         log(DUPLICATION + " " + SNAPSHOT);
 
@@ -319,13 +319,13 @@ class ChunkOperationCheckTest {
     }
 
     @Test
-    void rollsBackAndReportsDuplicationThatOnlySilentChunkserverMayHave() throws IOException {
+    void undoesAndReportsDuplicationThatOnlySilentChunkserverMayHave() throws IOException {
         log(DUPLICATION);
 
         ChunkResolution resolution = resolve(ABSENT, UNKNOWN);
 
         assertThat(resolution.entries()).containsExactly("ROLLBACK(5,1,70,2000)");
-        assertThat(resolution.rolledBack()).extracting(RolledBack::mayExist).containsExactly(true);
+        assertThat(resolution.undone()).extracting(Undone::mayExist).containsExactly(true);
         assertThat(resolution.unverified()).singleElement().asString().contains("10.0.0.2:9422");
     }
 
@@ -386,7 +386,7 @@ class ChunkOperationCheckTest {
     }
 
     @Test
-    void rollsBackToChunkWhoseOwnChangeWasLostToo() throws IOException {
+    void undoesToChunkWhoseOwnChangeWasLostToo() throws IOException {
         log(DUPLICATION + " TRUNC(8,1):70");
         ChunkOperationCheck check = check();
         for (InetSocketAddress server : check.chunkservers()) {

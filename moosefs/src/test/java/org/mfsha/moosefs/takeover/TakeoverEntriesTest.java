@@ -334,7 +334,7 @@ class TakeoverEntriesTest {
     }
 
     @Test
-    void doesNotUnlockChunksThatWereUnlockedRolledBackOrDeleted() throws Exception {
+    void doesNotUnlockChunksThatWereUnlockedUndoneOrDeleted() throws Exception {
         assertThat(plannedEntries(plannerAfter(
                         Map.of(),
                         "990|WRITE(5,0,1,1):71",

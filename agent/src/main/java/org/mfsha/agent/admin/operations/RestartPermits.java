@@ -38,8 +38,8 @@ public final class RestartPermits {
     private Optional<Permit> latest = Optional.empty();
     private long lastPeerRequestNanos;
 
-    /** @param session the incarnation number of the requesting agent process, which changes when it restarts */
-    private record Permit(String node, long session, long grantedNanos) {}
+    /** @param incarnation the incarnation number of the requesting agent process, which changes when it restarts */
+    private record Permit(String node, long incarnation, long grantedNanos) {}
 
     public RestartPermits(Supplier<ClusterConfig> cluster, PeerTable peers) {
         this.cluster = cluster;
@@ -79,7 +79,7 @@ public final class RestartPermits {
             throw new OperationException(Risk.refusal(outages));
         }
         latest = Optional.of(
-                new Permit(node, reachablePeer(node).map(LastSeen::session).orElse(0L), nowNanos));
+                new Permit(node, reachablePeer(node).map(LastSeen::incarnation).orElse(0L), nowNanos));
         return Optional.empty();
     }
 
@@ -93,7 +93,8 @@ public final class RestartPermits {
         long age = nowNanos - permit.grantedNanos();
         Optional<LastSeen> current = reachablePeer(permit.node());
         boolean gone = !permit.node().equals(cluster.get().self().name())
-                && current.filter(peer -> peer.session() == permit.session()).isEmpty();
+                && current.filter(peer -> peer.incarnation() == permit.incarnation())
+                        .isEmpty();
         return age >= RESTART_TIMEOUT_NANOS
                 || (gone ? current.filter(RestartPermits::isReady).isPresent() : age >= UNUSED_TIMEOUT_NANOS);
     }

@@ -90,7 +90,7 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** A message about the deletions that may be running on chunkservers; see {@code DeletionRecord}. */
+    /** A message about the deletions that may be running on chunkservers; see {@code DeletionProtocol}. */
     record Deletions(Kind kind, long serial, List<Deletion> running, List<Deletion> finished) implements PeerMessage {
         /** The number of entries in both lists together that fits into a datagram. */
         public static final int MAX_ENTRIES = 80;

@@ -7,21 +7,21 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Decrypts and validates the datagrams that this node receives during one session. Accepts any sender that has the
+ * Decrypts and validates the datagrams that this node receives during one incarnation. Accepts any sender that has the
  * cluster key, because the membership may change. Memory use is bounded by the number of distinct authenticated sender
  * names. Not thread-safe.
  */
 final class DatagramDecryptor {
-    /** The state of a sender's latest session, with its ciphers by key fingerprint. */
-    private record Session(long number, SessionSalt salt, Map<String, Aead> ciphers, ReplayWindow window) {}
+    /** The state of a sender's latest incarnation, with its ciphers by key fingerprint. */
+    private record Incarnation(long number, IncarnationSalt salt, Map<String, Aead> ciphers, ReplayWindow window) {}
 
     private final KeyRing keys;
     private final String self;
-    private final SessionSalt salt;
-    private final Map<String, Session> sessions = new HashMap<>();
+    private final IncarnationSalt salt;
+    private final Map<String, Incarnation> incarnations = new HashMap<>();
     private final RateLimiter rateLimiter = new RateLimiter();
 
-    DatagramDecryptor(KeyRing keys, String self, SessionSalt salt) {
+    DatagramDecryptor(KeyRing keys, String self, IncarnationSalt salt) {
         this.keys = keys;
         this.self = self;
         this.salt = salt;
@@ -36,28 +36,30 @@ final class DatagramDecryptor {
         if (header.sender().equals(self)) {
             return new DecryptResult.Rejected(DropReason.UNKNOWN_SENDER);
         }
-        Optional<Session> established = established(header);
+        Optional<Incarnation> established = established(header);
         if (established.isEmpty()
                 && !rateLimiter.tryAcquire(nodeAddress, header.echo().equals(salt), nowNanos)) {
             return new DecryptResult.Rejected(DropReason.RATE_LIMITED);
         }
-        // A new session is stored only after a datagram has been authenticated with it.
-        Session session = established.orElseGet(
-                () -> new Session(header.session(), header.salt(), new HashMap<>(), new ReplayWindow()));
+        // A new incarnation is stored only after a datagram has been authenticated with it.
+        Incarnation incarnation = established.orElseGet(
+                () -> new Incarnation(header.incarnation(), header.salt(), new HashMap<>(), new ReplayWindow()));
         byte[] headerBytes = parsed.get().bytes();
         byte[] associatedData = DatagramKeys.associatedData(headerBytes, self);
         List<ClusterKey> accepted = keys.all();
         for (ClusterKey key : accepted) {
-            Aead aead = session.ciphers()
+            Aead aead = incarnation
+                    .ciphers()
                     .computeIfAbsent(
                             key.fingerprint(),
-                            _ -> new Aead(
-                                    DatagramKeys.derive(key, header.sender(), self, header.session(), header.salt())));
+                            _ -> new Aead(DatagramKeys.derive(
+                                    key, header.sender(), self, header.incarnation(), header.salt())));
             Optional<byte[]> payload = aead.decrypt(
                     header.counter(), associatedData, datagram, headerBytes.length, length - headerBytes.length);
             if (payload.isPresent()) {
-                DecryptResult result = admit(header, session, payload.get());
-                // A peer that has dropped the old key can no longer be reached with it, not even to start a session.
+                DecryptResult result = admit(header, incarnation, payload.get());
+                // A peer that has dropped the old key can no longer be reached with it, not even to start an
+                // incarnation.
                 // Conversely, a peer that has restarted may have lost the new key.
                 boolean showsKey = established.isEmpty() || key.equals(accepted.getFirst());
                 if (accepted.size() > 1 && showsKey && !(result instanceof DecryptResult.Rejected)) {
@@ -69,33 +71,33 @@ final class DatagramDecryptor {
         return new DecryptResult.Rejected(DropReason.UNDECRYPTABLE);
     }
 
-    /** Returns the salt of the sender's latest authenticated session. */
-    Optional<SessionSalt> saltOf(String sender) {
-        return Optional.ofNullable(sessions.get(sender)).map(Session::salt);
+    /** Returns the salt of the sender's latest authenticated incarnation. */
+    Optional<IncarnationSalt> saltOf(String sender) {
+        return Optional.ofNullable(incarnations.get(sender)).map(Incarnation::salt);
     }
 
-    private Optional<Session> established(DatagramHeader header) {
-        return Optional.ofNullable(sessions.get(header.sender()))
+    private Optional<Incarnation> established(DatagramHeader header) {
+        return Optional.ofNullable(incarnations.get(header.sender()))
                 .filter(known ->
-                        known.number() == header.session() && known.salt().equals(header.salt()));
+                        known.number() == header.incarnation() && known.salt().equals(header.salt()));
     }
 
-    private DecryptResult admit(DatagramHeader header, Session session, byte[] payload) {
-        Session known = sessions.get(header.sender());
-        if (known != null && session.number() < known.number()) {
+    private DecryptResult admit(DatagramHeader header, Incarnation incarnation, byte[] payload) {
+        Incarnation known = incarnations.get(header.sender());
+        if (known != null && incarnation.number() < known.number()) {
             return new DecryptResult.Rejected(DropReason.OLD_SESSION);
         }
         if (known != null
-                && session.number() == known.number()
-                && !session.salt().equals(known.salt())) {
+                && incarnation.number() == known.number()
+                && !incarnation.salt().equals(known.salt())) {
             return new DecryptResult.Rejected(DropReason.SESSION_CLASH);
         }
-        if (!session.window().admit(header.counter())) {
+        if (!incarnation.window().admit(header.counter())) {
             return new DecryptResult.Rejected(DropReason.REPEATED);
         }
-        sessions.put(header.sender(), session);
+        incarnations.put(header.sender(), incarnation);
         return header.echo().equals(salt)
-                ? new DecryptResult.Message(header.sender(), header.session(), payload)
-                : new DecryptResult.UnknownSession(header.sender());
+                ? new DecryptResult.Message(header.sender(), header.incarnation(), payload)
+                : new DecryptResult.UnknownIncarnation(header.sender());
     }
 }

@@ -7,17 +7,18 @@ import java.util.Optional;
 
 /**
  * The unencrypted but authenticated header of a datagram. The layout, in big-endian order: magic {@code mfsD}, version
- * (8 bits), name length (8 bits), sender name, session (64 bits), salt (16 bytes), echo (16 bytes), counter (64 bits).
+ * (8 bits), name length (8 bits), sender name, incarnation (64 bits), salt (16 bytes), echo (16 bytes), counter (64
+ * bits).
  *
  * @param sender the name of the sending node
- * @param session the sender's session number, which increases each time its agent starts
- * @param salt the random salt of the sender's session
- * @param echo the salt of the receiver's session as last seen by the sender; all zeros if unknown
- * @param counter the sequence number of the datagram for this session and receiver, starting at 1
+ * @param incarnation the sender's incarnation number, which increases each time its agent starts
+ * @param salt the random salt of the sender's incarnation
+ * @param echo the salt of the receiver's incarnation as last seen by the sender; all zeros if unknown
+ * @param counter the sequence number of the datagram for this incarnation and receiver, starting at 1
  */
-record DatagramHeader(String sender, long session, SessionSalt salt, SessionSalt echo, long counter) {
+record DatagramHeader(String sender, long incarnation, IncarnationSalt salt, IncarnationSalt echo, long counter) {
     static final int MAX_NAME_BYTES = 32;
-    static final int MAX_BYTES = 4 + 1 + 1 + MAX_NAME_BYTES + 8 + SessionSalt.BYTES + SessionSalt.BYTES + 8;
+    static final int MAX_BYTES = 4 + 1 + 1 + MAX_NAME_BYTES + 8 + IncarnationSalt.BYTES + IncarnationSalt.BYTES + 8;
 
     private static final int MAGIC = 0x6d667344;
     private static final byte VERSION = 1;
@@ -26,7 +27,7 @@ record DatagramHeader(String sender, long session, SessionSalt salt, SessionSalt
     byte[] encode() {
         byte[] name = sender.getBytes(StandardCharsets.US_ASCII);
         ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + name.length);
-        out.putInt(MAGIC).put(VERSION).put((byte) name.length).put(name).putLong(session);
+        out.putInt(MAGIC).put(VERSION).put((byte) name.length).put(name).putLong(incarnation);
         salt.writeTo(out);
         echo.writeTo(out);
         return out.putLong(counter).array();
@@ -49,11 +50,11 @@ record DatagramHeader(String sender, long session, SessionSalt salt, SessionSalt
         }
         byte[] name = new byte[nameLength];
         in.get(name);
-        long session = in.getLong();
-        SessionSalt salt = SessionSalt.readFrom(in);
-        SessionSalt echo = SessionSalt.readFrom(in);
+        long incarnation = in.getLong();
+        IncarnationSalt salt = IncarnationSalt.readFrom(in);
+        IncarnationSalt echo = IncarnationSalt.readFrom(in);
         DatagramHeader header =
-                new DatagramHeader(new String(name, StandardCharsets.US_ASCII), session, salt, echo, in.getLong());
+                new DatagramHeader(new String(name, StandardCharsets.US_ASCII), incarnation, salt, echo, in.getLong());
         return Optional.of(new Parsed(header, Arrays.copyOf(datagram, in.position())));
     }
 

@@ -4,17 +4,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import javax.crypto.SecretKey;
 
-/** Derives the key that encrypts datagrams from one node to another during one session of the sender. */
+/** Derives the key that encrypts datagrams from one node to another during one incarnation of the sender. */
 final class DatagramKeys {
     private static final String PURPOSE = "mfsha datagram v1";
 
     private DatagramKeys() {}
 
-    static SecretKey derive(ClusterKey key, String sender, String receiver, long session, SessionSalt salt) {
+    static SecretKey derive(ClusterKey key, String sender, String receiver, long incarnation, IncarnationSalt salt) {
         byte[] from = sender.getBytes(StandardCharsets.US_ASCII);
         byte[] to = receiver.getBytes(StandardCharsets.US_ASCII);
-        ByteBuffer context = ByteBuffer.allocate(2 + from.length + to.length + 8 + SessionSalt.BYTES);
-        context.put((byte) from.length).put(from).put((byte) to.length).put(to).putLong(session);
+        ByteBuffer context = ByteBuffer.allocate(2 + from.length + to.length + 8 + IncarnationSalt.BYTES);
+        context.put((byte) from.length).put(from).put((byte) to.length).put(to).putLong(incarnation);
         salt.writeTo(context);
         return key.derive(PURPOSE, context.array());
     }

@@ -6,7 +6,7 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * Encrypts outgoing and decrypts incoming datagrams for one session, that is, one run of this node's agent.
+ * Encrypts outgoing and decrypts incoming datagrams for one incarnation, that is, one run of this node's agent.
  * Thread-safe.
  */
 public final class DatagramSecurity {
@@ -18,15 +18,15 @@ public final class DatagramSecurity {
 
     /**
      * @param self this node's name, 1 to 32 ASCII characters
-     * @param session the session number, which must be higher than in all earlier runs of this node's agent
+     * @param incarnation the incarnation number, which must be higher than in all earlier runs of this node's agent
      */
-    public DatagramSecurity(KeyRing keys, String self, long session, SecureRandom random) {
+    public DatagramSecurity(KeyRing keys, String self, long incarnation, SecureRandom random) {
         int nameBytes = self.getBytes(StandardCharsets.US_ASCII).length;
         if (nameBytes < 1 || nameBytes > DatagramHeader.MAX_NAME_BYTES) {
             throw new IllegalArgumentException("a node name must have 1 to 32 characters: " + self);
         }
-        SessionSalt salt = SessionSalt.random(random);
-        this.encryptor = new DatagramEncryptor(keys, self, session, salt);
+        IncarnationSalt salt = IncarnationSalt.random(random);
+        this.encryptor = new DatagramEncryptor(keys, self, incarnation, salt);
         this.decryptor = new DatagramDecryptor(keys, self, salt);
     }
 
@@ -46,7 +46,7 @@ public final class DatagramSecurity {
             DecryptResult result = decryptor.decrypt(datagram, length, nodeAddress, receivedNanos);
             switch (result) {
                 case DecryptResult.Message(String sender, long _, byte[] _) -> updateEcho(sender);
-                case DecryptResult.UnknownSession(String sender) -> updateEcho(sender);
+                case DecryptResult.UnknownIncarnation(String sender) -> updateEcho(sender);
                 case DecryptResult.Rejected _ -> {}
             }
             return result;

@@ -11,13 +11,16 @@ public enum DropReason {
      * in transit.
      */
     UNDECRYPTABLE,
-    /** Not decrypted, because the source has sent too many datagrams from unknown sessions; see {@link RateLimiter}. */
+    /**
+     * Not decrypted, because the source has sent too many datagrams from unknown incarnations; see {@link RateLimiter}.
+     */
     RATE_LIMITED,
     /**
-     * The datagram is from an earlier session of the sender, or the sender has lost its session number (wiped disk).
+     * The datagram is from an earlier incarnation of the sender, or the sender has lost its incarnation number (wiped
+     * disk).
      */
     OLD_SESSION,
-    /** Two sessions have the same number. A data directory was copied, or two nodes have the same name. */
+    /** Two incarnations have the same number. A data directory was copied, or two nodes have the same name. */
     SESSION_CLASH,
     /** The datagram is a duplicate, or is too old for the replay window. */
     REPEATED

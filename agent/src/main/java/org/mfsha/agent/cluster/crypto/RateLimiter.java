@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Rate-limits datagrams from unknown sessions. Each one requires a key derivation, which an unauthenticated sender
+ * Rate-limits datagrams from unknown incarnations. Each one requires a key derivation, which an unauthenticated sender
  * could use to exhaust the CPU.
  *
  * <p>Each cluster node's address has its own token bucket, and all other addresses share one. Datagrams that echo the
- * salt of this node's current session use separate buckets: a restarted node learns that salt from the first datagram
- * it receives, but an attacker who only spoofs its address does not. Buckets refill continuously, so an attacker cannot
- * take all tokens with a well-timed burst.
+ * salt of this node's current incarnation use separate buckets: a restarted node learns that salt from the first
+ * datagram it receives, but an attacker who only spoofs its address does not. Buckets refill continuously, so an
+ * attacker cannot take all tokens with a well-timed burst.
  */
 final class RateLimiter {
     /** A restarted node needs only one token. The rest improves its chances during a flood of forged datagrams. */
@@ -33,7 +33,7 @@ final class RateLimiter {
      * Takes a token from the datagram's bucket. Returns false if the bucket is empty.
      *
      * @param nodeAddress the datagram's source address, if it belongs to a cluster node
-     * @param echoesSalt whether the datagram echoes the salt of this node's current session
+     * @param echoesSalt whether the datagram echoes the salt of this node's current incarnation
      */
     boolean tryAcquire(Optional<InetAddress> nodeAddress, boolean echoesSalt, long nowNanos) {
         Bucket bucket = new Bucket(nodeAddress, echoesSalt);

@@ -53,7 +53,7 @@ public final class DatagramTransport implements AutoCloseable {
      *
      * @param local the addresses on which this node listens
      * @param peers the addresses on which the other nodes listen, by node name
-     * @param security the encryption state of this node's current session
+     * @param security the encryption state of this node's current incarnation
      * @param messageHandler called on a receiving thread with one message at a time; must not block
      */
     public DatagramTransport(
@@ -156,9 +156,9 @@ public final class DatagramTransport implements AutoCloseable {
         InetAddress source = link.remote().getAddress();
         Optional<Links> peer = Optional.ofNullable(peersByAddress.get(source));
         switch (security.decrypt(datagram, length, peer.map(_ -> source), now)) {
-            case DecryptResult.Message(String sender, long session, byte[] payload) ->
-                deliver(link, new Received(sender, session, payload, now));
-            case DecryptResult.UnknownSession(String sender) -> {
+            case DecryptResult.Message(String sender, long incarnation, byte[] payload) ->
+                deliver(link, new Received(sender, incarnation, payload, now));
+            case DecryptResult.UnknownIncarnation(String sender) -> {
                 nonMembers.put(sender, new Links(List.of(link))); // Agents send from their listening address.
                 send(
                         sender,

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.InterposerEvent;
@@ -19,7 +19,7 @@ import org.mfsha.moosefs.recovery.Deletion;
  *
  * @param closed released when the node stops serving
  */
-record DeferralLoop(Interposer interposer, DeletionRecord deletions, Pacing pacing, CountDownLatch closed) {
+record DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing, CountDownLatch closed) {
     /** Runs until this node stops serving. */
     void run() {
         try {

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
@@ -41,7 +41,7 @@ final class DeletionVerifier {
     private static final int ROUNDS_PER_LISTING = 4;
 
     private final VirtualIp virtualIp;
-    private final DeletionRecord record;
+    private final DeletionProtocol record;
     private final KnownChunkservers known;
     private final DeletionCheck check;
     private final CountDownLatch closed;
@@ -58,7 +58,7 @@ final class DeletionVerifier {
      */
     DeletionVerifier(
             VirtualIp virtualIp,
-            DeletionRecord record,
+            DeletionProtocol record,
             KnownChunkservers known,
             DeletionCheck check,
             CountDownLatch closed) {

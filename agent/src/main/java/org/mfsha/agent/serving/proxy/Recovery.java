@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.DeletionRecord;
+import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
@@ -125,7 +125,7 @@ public final class Recovery implements AutoCloseable {
     private final Pacing pacing;
     private final long outageStartNanos;
     private final AbsentPeers absentPeers;
-    private final DeletionRecord deletions;
+    private final DeletionProtocol deletions;
     private final KnownChunkservers chunkservers;
     private final Interposer interposer;
     private final Optional<ProxySockets> sockets;
@@ -268,7 +268,7 @@ public final class Recovery implements AutoCloseable {
         appendsPreserved = complete && carriedOver.containsAll(inherited.sessions());
         var policy = new RecoveryPolicy(inherited, complete, outage, now);
         policy.reservationsCarriedOver(carriedOver);
-        policy.chunksRolledBack(chunks.rolledBack());
+        policy.chunksUndone(chunks.undone());
         policy.sessionsDeparted(departed, now);
         if (answered) {
             policy.repliesDelivered();

@@ -43,8 +43,8 @@ final class RestartPermitsTest {
         receiveHeartbeat("w1", 1, Role.WITNESS);
     }
 
-    private void receiveHeartbeat(String node, long session, Role role) {
-        peers.accept(new NodeId(node), session, PeerStatuses.of(role, POSITION), true);
+    private void receiveHeartbeat(String node, long incarnation, Role role) {
+        peers.accept(new NodeId(node), incarnation, PeerStatuses.of(role, POSITION), true);
     }
 
     private void assertGranted(String node) throws OperationException {

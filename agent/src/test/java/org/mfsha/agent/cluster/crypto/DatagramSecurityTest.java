@@ -32,12 +32,12 @@ final class DatagramSecurityTest {
         return bytes;
     }
 
-    private DatagramSecurity node(String name, long session) {
-        return node(name, session, key);
+    private DatagramSecurity node(String name, long incarnation) {
+        return node(name, incarnation, key);
     }
 
-    private static DatagramSecurity node(String name, long session, KeyRing key) {
-        return new DatagramSecurity(key, name, session, new SecureRandom());
+    private static DatagramSecurity node(String name, long incarnation, KeyRing key) {
+        return new DatagramSecurity(key, name, incarnation, new SecureRandom());
     }
 
     /** Decrypts a datagram one second after the previous one, so that the rate limiter has no effect. */
@@ -71,7 +71,7 @@ final class DatagramSecurityTest {
 
     @Test
     void handshakeCompletesInOneRoundTrip() {
-        assertThat(decrypt(b, a.encrypt("b", HELLO))).isEqualTo(new DecryptResult.UnknownSession("a"));
+        assertThat(decrypt(b, a.encrypt("b", HELLO))).isEqualTo(new DecryptResult.UnknownIncarnation("a"));
         assertThat(decrypt(a, b.encrypt("a", HELLO))).isInstanceOf(DecryptResult.Message.class);
         assertThat(decrypt(b, a.encrypt("b", HELLO))).isInstanceOf(DecryptResult.Message.class);
     }
@@ -89,7 +89,7 @@ final class DatagramSecurityTest {
         handshake(a, "a", b, "b");
         byte[] recorded = a.encrypt("b", HELLO);
         DatagramSecurity restarted = node("b", 11);
-        assertThat(decrypt(restarted, recorded)).isEqualTo(new DecryptResult.UnknownSession("a"));
+        assertThat(decrypt(restarted, recorded)).isEqualTo(new DecryptResult.UnknownIncarnation("a"));
     }
 
     @Test
@@ -105,7 +105,7 @@ final class DatagramSecurityTest {
     }
 
     @Test
-    void rejectsDatagramFromPreviousSessionOfRestartedSender() {
+    void rejectsDatagramFromPreviousIncarnationOfRestartedSender() {
         handshake(a, "a", b, "b");
         byte[] late = a.encrypt("b", HELLO);
         DatagramSecurity restarted = node("a", 11);
@@ -114,7 +114,7 @@ final class DatagramSecurityTest {
     }
 
     @Test
-    void detectsTwoSendersWithSameSessionNumber() {
+    void detectsTwoSendersWithSameIncarnationNumber() {
         handshake(a, "a", b, "b");
         DatagramSecurity clone = node("a", 10);
         assertRejected(decrypt(b, clone.encrypt("b", HELLO)), DropReason.SESSION_CLASH);
@@ -127,23 +127,26 @@ final class DatagramSecurityTest {
     }
 
     @Test
-    void forgedHigherSessionDoesNotEvictRealSession() {
+    void forgedHigherIncarnationDoesNotEvictRealIncarnation() {
         handshake(a, "a", b, "b");
         decrypt(b, node("a", 99, KeyRing.of(new ClusterKey(filled(2)))).encrypt("b", HELLO));
         assertThat(decrypt(b, a.encrypt("b", HELLO))).isInstanceOf(DecryptResult.Message.class);
     }
 
-    /** Floods node b with forged datagrams from new sessions and returns how many of them caused a key derivation. */
+    /**
+     * Floods node b with forged datagrams from new incarnations and returns how many of them caused a key derivation.
+     */
     private long countKeyDerivationsInFlood(int datagrams, Optional<InetAddress> source) {
         KeyRing other = KeyRing.of(new ClusterKey(filled(2)));
         return IntStream.range(0, datagrams)
-                .mapToObj(session -> decrypt(b, node("a", session, other).encrypt("b", HELLO), source))
+                .mapToObj(
+                        incarnation -> decrypt(b, node("a", incarnation, other).encrypt("b", HELLO), source))
                 .filter(new DecryptResult.Rejected(DropReason.UNDECRYPTABLE)::equals)
                 .count();
     }
 
     @Test
-    void floodIsRateLimitedAndDoesNotAffectOtherSessionsOrNodes() throws Exception {
+    void floodIsRateLimitedAndDoesNotAffectOtherIncarnationsOrNodes() throws Exception {
         handshake(a, "a", b, "b");
         nowNanos += SECOND;
         assertThat(countKeyDerivationsInFlood(2_000, Optional.of(NODE))).isEqualTo(RateLimiter.PER_SECOND);
@@ -151,7 +154,7 @@ final class DatagramSecurityTest {
         assertThat(decrypt(b, a.encrypt("b", HELLO), Optional.of(NODE))).isInstanceOf(DecryptResult.Message.class);
         Optional<InetAddress> otherNode = Optional.of(InetAddress.getByName("127.0.0.2"));
         assertThat(decrypt(b, node("c", 1).encrypt("b", HELLO), otherNode))
-                .isEqualTo(new DecryptResult.UnknownSession("c"));
+                .isEqualTo(new DecryptResult.UnknownIncarnation("c"));
     }
 
     @Test
@@ -222,7 +225,7 @@ final class DatagramSecurityTest {
     }
 
     @Test
-    void equalPayloadsYieldDifferentCiphertextsEvenWithSameSessionNumber() {
+    void equalPayloadsYieldDifferentCiphertextsEvenWithSameIncarnationNumber() {
         List<byte[]> datagrams = List.of(
                 a.encrypt("b", HELLO),
                 a.encrypt("b", HELLO),

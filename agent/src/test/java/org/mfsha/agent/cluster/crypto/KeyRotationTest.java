@@ -27,10 +27,10 @@ final class KeyRotationTest {
         final KeyRing ring;
         final DatagramSecurity security;
 
-        Node(String name, long session, List<ClusterKey> keys) {
+        Node(String name, long incarnation, List<ClusterKey> keys) {
             this.name = name;
             this.ring = new KeyRing(keys);
-            this.security = new DatagramSecurity(ring, name, session, random);
+            this.security = new DatagramSecurity(ring, name, incarnation, random);
         }
 
         DecryptResult receive(byte[] datagram) {

@@ -40,29 +40,29 @@ final class DatagramTransportTest {
         opened.forEach(DatagramTransport::close);
     }
 
-    private DatagramTransport a(long session) {
-        return open("a", session, key, inboxA);
+    private DatagramTransport a(long incarnation) {
+        return open("a", incarnation, key, inboxA);
     }
 
-    private DatagramTransport b(long session) {
-        return open("b", session, key, inboxB);
+    private DatagramTransport b(long incarnation) {
+        return open("b", incarnation, key, inboxB);
     }
 
-    private DatagramTransport open(String name, long session, KeyRing usedKey, BlockingQueue<Received> inbox) {
+    private DatagramTransport open(String name, long incarnation, KeyRing usedKey, BlockingQueue<Received> inbox) {
         return name.equals("a")
-                ? open(name, session, usedKey, inbox, List.of(addressA), Map.of("b", List.of(addressB)))
-                : open(name, session, usedKey, inbox, List.of(addressB), Map.of("a", List.of(addressA)));
+                ? open(name, incarnation, usedKey, inbox, List.of(addressA), Map.of("b", List.of(addressB)))
+                : open(name, incarnation, usedKey, inbox, List.of(addressB), Map.of("a", List.of(addressA)));
     }
 
     private DatagramTransport open(
             String name,
-            long session,
+            long incarnation,
             KeyRing usedKey,
             BlockingQueue<Received> inbox,
             List<InetSocketAddress> local,
             Map<String, List<InetSocketAddress>> peers) {
         DatagramTransport transport = new DatagramTransport(
-                local, peers, new DatagramSecurity(usedKey, name, session, new SecureRandom()), inbox::add);
+                local, peers, new DatagramSecurity(usedKey, name, incarnation, new SecureRandom()), inbox::add);
         opened.add(transport);
         Await.until(
                 "an open socket on node " + name,

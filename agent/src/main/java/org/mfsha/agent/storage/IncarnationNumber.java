@@ -7,18 +7,18 @@ import java.util.List;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.moosefs.files.DurableFile;
 
-/** Allocates the session number, a persistent counter that increases with every start of the agent. */
-public final class SessionNumber {
+/** Allocates the incarnation number, a persistent counter that increases with every start of the agent. */
+public final class IncarnationNumber {
     private static final String FILE = "session";
 
-    private SessionNumber() {}
+    private IncarnationNumber() {}
 
-    /** Returns whether no session number has been allocated yet. */
+    /** Returns whether no incarnation number has been allocated yet. */
     static boolean isFirst(Path dataPath) {
         return Files.notExists(dataPath.resolve(FILE));
     }
 
-    /** Allocates the next session number and fsyncs it before returning. */
+    /** Allocates the next incarnation number and fsyncs it before returning. */
     public static long next(Path dataPath) throws IOException {
         Path file = dataPath.resolve(FILE);
         long next;
@@ -36,7 +36,7 @@ public final class SessionNumber {
         try {
             return Long.parseLong(DurableFile.read(file).orElse(List.of("0")).getFirst());
         } catch (NumberFormatException e) {
-            throw new IOException(file + ": file does not contain a valid session number", e);
+            throw new IOException(file + ": file does not contain a valid incarnation number", e);
         }
     }
 }

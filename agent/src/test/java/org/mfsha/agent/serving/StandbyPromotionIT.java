@@ -46,7 +46,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 /** Tests the promotion of a hot standby to a serving master with the real mfsmaster, gate and guard. */
 @Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class TakeoverIT {
+final class StandbyPromotionIT {
     private static final String CREATE = "1700000000|CREATE(1,name,2,511,18,0,0,0):2";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Lineage BEFORE =
@@ -111,7 +111,7 @@ final class TakeoverIT {
             var timer = new PhaseTimer();
             VirtualIp virtualIp = openVirtualIp();
 
-            opened.add(new Takeover(virtualIp, Duration.ofMillis(300), LostTail.UNBOUNDED)
+            opened.add(new StandbyPromotion(virtualIp, Duration.ofMillis(300), LostTail.UNBOUNDED)
                     .run(
                             loadStandby(),
                             AFTER,
@@ -235,7 +235,7 @@ final class TakeoverIT {
     void failsAndClosesLeaderLogIfAnotherProgramBindsPortFirst() throws Exception {
         host.run(() -> {
             Standby standby = loadStandby(CREATE);
-            Takeover.Lease lease = new Takeover.Lease() {
+            StandbyPromotion.Lease lease = new StandbyPromotion.Lease() {
                 @Override
                 public long expiryNanos() {
                     return lease(20_000);
@@ -247,7 +247,7 @@ final class TakeoverIT {
                 }
             };
 
-            assertThatThrownBy(() -> new Takeover(openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
+            assertThatThrownBy(() -> new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
                             .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
                     .hasMessageContaining("mfsmaster did not start listening");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("leader-log/epoch-000008.mfs"));
@@ -258,7 +258,7 @@ final class TakeoverIT {
     void keepsEpochIfMasterWroteEntriesWithoutBeingSeenListening() throws Exception {
         host.run(() -> {
             Standby standby = loadStandby(CREATE);
-            Takeover.Lease lease = new Takeover.Lease() {
+            StandbyPromotion.Lease lease = new StandbyPromotion.Lease() {
                 @Override
                 public long expiryNanos() {
                     return lease(20_000);
@@ -279,7 +279,7 @@ final class TakeoverIT {
                 }
             };
 
-            new Takeover(openVirtualIp(), TIMEOUT, LostTail.NONE)
+            new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.NONE)
                     .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer())
                     .leaderLog()
                     .close();
@@ -389,7 +389,7 @@ final class TakeoverIT {
             throws IOException, InterruptedException {
         var timer = new PhaseTimer();
         SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
-        opened.add(new Takeover(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
+        opened.add(new StandbyPromotion(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
                 .run(
                         standby,
                         lineage,
@@ -404,7 +404,7 @@ final class TakeoverIT {
     }
 
     /** A lease that is never renewed. */
-    private record FixedLease(long expiryNanos) implements Takeover.Lease {
+    private record FixedLease(long expiryNanos) implements StandbyPromotion.Lease {
         @Override
         public void onGuardArmed() {
             // There are no renewals to forward to the guard.

@@ -16,7 +16,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.moosefs.recovery.Deletion;
 
 /** Tests the cases that {@link DeletionSimulation} omits or rarely reaches, with two candidates and a witness. */
-class DeletionRecordTest {
+class DeletionProtocolTest {
     private static final Duration LEASE = Duration.ofMillis(500);
     private static final long CONNECTION = 1;
     private static final Deletion DELETION = new Deletion(CONNECTION, 7);
@@ -30,9 +30,9 @@ class DeletionRecordTest {
     private final Node m2 = new Node("m2");
     private final Node witness = new Node("w1");
 
-    private final class Node implements DeletionRecord.Environment {
+    private final class Node implements DeletionProtocol.Environment {
         final String name;
-        DeletionRecord record = new DeletionRecord(this, LEASE, now);
+        DeletionProtocol record = new DeletionProtocol(this, LEASE, now);
         boolean reachable = true;
         boolean lease;
         int received;
@@ -54,7 +54,7 @@ class DeletionRecordTest {
         }
 
         void restart() {
-            record = new DeletionRecord(this, LEASE, now);
+            record = new DeletionProtocol(this, LEASE, now);
             peers().forEach(peer -> record.reported(peer, true));
         }
 
@@ -136,19 +136,19 @@ class DeletionRecordTest {
 
     @Test
     void onlyLeaderWithNothingToSendOrCollectAdvancesLessOften() {
-        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionRecord.RETRY);
-        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionProtocol.RETRY);
+        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionProtocol.RETRY);
 
         delete(m1);
-        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionProtocol.RETRY);
         run(10);
         m1.record.finished(List.of(DELETION));
-        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        assertThat(m1.record.advanceInterval()).isEqualTo(DeletionProtocol.RETRY);
         run(60);
-        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionRecord.RETRY);
+        assertThat(m1.record.advanceInterval()).isGreaterThan(DeletionProtocol.RETRY);
 
         takeOver(m1, m2); // m1 does not reply.
-        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionRecord.RETRY);
+        assertThat(m2.record.advanceInterval()).isEqualTo(DeletionProtocol.RETRY);
     }
 
     @Test
@@ -211,7 +211,7 @@ class DeletionRecordTest {
         delete(m1);
         m1.serve();
         run(10);
-        List<Deletion> many = LongStream.range(0, DeletionRecord.MAX_ENTRIES)
+        List<Deletion> many = LongStream.range(0, DeletionProtocol.MAX_ENTRIES)
                 .mapToObj(chunk -> new Deletion(CONNECTION + 1, -chunk))
                 .toList();
         many.forEach(deletion -> offer(m1, "many", deletion));
@@ -227,7 +227,7 @@ class DeletionRecordTest {
     @Test
     void finishedAndExpiredDeletionsAreNotInherited() {
         offer(m1, "reply missed", new Deletion(CONNECTION, 8));
-        run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);
+        run(Duration.ofNanos(DeletionProtocol.LIFETIME).toMillis() + 2_000);
         delete(m1);
         run(10);
         m1.record.finished(List.of(DELETION));
@@ -244,7 +244,7 @@ class DeletionRecordTest {
         many.forEach(deletion -> offer(m1, "many", deletion));
 
         m1.serve();
-        run(Duration.ofNanos(DeletionRecord.LIFETIME).toMillis() + 2_000);
+        run(Duration.ofNanos(DeletionProtocol.LIFETIME).toMillis() + 2_000);
         m1.record.finished(many.subList(0, 1));
         run(100);
         m2.restart();

@@ -16,14 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
+import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
 
-class RolledBackWritesTest {
+class UndoneWritesTest {
     private final Scenario scenario = new Scenario(Map.of((long) FILE, Set.of(1L)));
 
-    private Scenario.Mount writerAfterRollback(boolean mayExist) {
-        scenario.policy.chunksRolledBack(
-                List.of(new RolledBack(new ChunkOperation(CHUNK, 0, FILE, 0, 1, 1), mayExist)));
+    private Scenario.Mount writerAfterUndo(boolean mayExist) {
+        scenario.policy.chunksUndone(List.of(new Undone(new ChunkOperation(CHUNK, 0, FILE, 0, 1, 1), mayExist)));
         Scenario.Mount mount = scenario.reconnect(1);
         scenario.registration(Scenario.FINISHED);
         scenario.advance(20_000);
@@ -33,7 +32,7 @@ class RolledBackWritesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void endOfWriteFailsInsteadOfConfirmingDiscardedData(boolean mayExist) {
-        Scenario.Mount mount = writerAfterRollback(mayExist);
+        Scenario.Mount mount = writerAfterUndo(mayExist);
         assertThat(scenario.policy.isRecovered(scenario.now)).isNotEqualTo(mayExist);
 
         mount.clientSends(writeEnd(1, FILE, CHUNK));
@@ -45,7 +44,7 @@ class RolledBackWritesTest {
 
     @Test
     void continuationOfWriteFails() {
-        Scenario.Mount mount = writerAfterRollback(true);
+        Scenario.Mount mount = writerAfterUndo(true);
 
         mount.clientSends(write(1, FILE, Messages.CONTINUE_OPERATION));
 
@@ -54,18 +53,18 @@ class RolledBackWritesTest {
 
     @Test
     void mountThatNeverGotTheChunkWritesAsUsual() {
-        Scenario.Mount mount = writerAfterRollback(true);
+        Scenario.Mount mount = writerAfterUndo(true);
 
         mount.assertForwarded(write(1, FILE));
         mount.assertDelivered(ClientPackets.chunkLocationReply(WRITE, 1, CHUNK + 1, 2));
         mount.assertForwarded(write(1, FILE, Messages.CONTINUE_OPERATION));
 
-        assertThat(scenario.policy.pendingWork(scenario.now)).noneMatch(work -> work.contains("rolled back"));
+        assertThat(scenario.policy.pendingWork(scenario.now)).noneMatch(work -> work.contains("undone"));
     }
 
     @Test
     void recoveryEndsWhenAnyWriteHasBeenAborted() {
-        writerAfterRollback(true);
+        writerAfterUndo(true);
 
         scenario.advance(61_000);
 

@@ -15,18 +15,18 @@ import org.mfsha.core.history.Lineage;
 /**
  * Undoes the on-disk effects of a takeover that failed before it served any client: removes the new epoch from the
  * replica's lineage and marks the entries appended in that epoch as invalid. The takeover may have failed because the
- * disk is full, so the rollback is retried until it succeeds. Used only on the {@link ReplicaThread}.
+ * disk is full, so the undo is retried until it succeeds. Used only on the {@link ReplicaThread}.
  */
-final class EpochRollback {
-    private static final Logger LOG = System.getLogger(EpochRollback.class.getName());
+final class EpochUndo {
+    private static final Logger LOG = System.getLogger(EpochUndo.class.getName());
 
     private final ReplicaDirStore store;
-    private final Queue<Rollback> pending = new ArrayDeque<>();
+    private final Queue<Undo> pending = new ArrayDeque<>();
     private boolean failed;
 
-    private record Rollback(Path replicaDir, QuarantineMarker marker, Lineage previousLineage) {}
+    private record Undo(Path replicaDir, QuarantineMarker marker, Lineage previousLineage) {}
 
-    EpochRollback(ReplicaDirStore store) {
+    EpochUndo(ReplicaDirStore store) {
         this.store = store;
     }
 
@@ -37,7 +37,7 @@ final class EpochRollback {
      * @param previousLineage the lineage without the removed epoch
      */
     void add(Path replicaDir, QuarantineMarker marker, Lineage previousLineage) {
-        pending.add(new Rollback(replicaDir, marker, previousLineage));
+        pending.add(new Undo(replicaDir, marker, previousLineage));
         writePending();
     }
 
@@ -52,36 +52,36 @@ final class EpochRollback {
         }
         long epoch = data.lineage().epoch();
         long end = data.lineage().firstVersionOf(epoch);
-        if (!store.takeoverMarker().canRollBack(data.directory(), epoch, end)) {
+        if (!store.takeoverMarker().canUndo(data.directory(), epoch, end)) {
             return data;
         }
         String reason = "the agent exited during the takeover for epoch " + epoch + ", before any client was served";
-        LOG.log(Level.WARNING, "rolling back replica {0}: {1}", data.directory(), reason);
+        LOG.log(Level.WARNING, "undoing replica {0}: {1}", data.directory(), reason);
         add(data.directory(), new QuarantineMarker(end, reason), previous);
         data.close();
         return data.truncatedAt(end, previous);
     }
 
-    /** Writes all pending rollbacks. Those that fail remain queued. */
+    /** Writes all pending undos. Those that fail remain queued. */
     void writePending() {
         try {
-            for (Rollback next = pending.peek(); next != null; next = pending.peek()) {
+            for (Undo next = pending.peek(); next != null; next = pending.peek()) {
                 write(next);
                 pending.remove();
             }
             failed = false;
         } catch (IOException e) {
             if (!failed) {
-                LOG.log(Level.ERROR, "could not roll back a failed takeover on disk; retrying", e);
+                LOG.log(Level.ERROR, "could not undo a failed takeover on disk; retrying", e);
             }
             failed = true;
         }
     }
 
-    private void write(Rollback rollback) throws IOException {
-        if (Files.exists(rollback.replicaDir())) { // Otherwise the whole directory is already in quarantine.
-            rollback.marker().write(rollback.replicaDir());
-            store.saveLineage(rollback.replicaDir(), rollback.previousLineage());
+    private void write(Undo undo) throws IOException {
+        if (Files.exists(undo.replicaDir())) { // Otherwise the whole directory is already in quarantine.
+            undo.marker().write(undo.replicaDir());
+            store.saveLineage(undo.replicaDir(), undo.previousLineage());
         }
     }
 }

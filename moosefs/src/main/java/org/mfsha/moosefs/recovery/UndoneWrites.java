@@ -9,44 +9,44 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkResolution.RolledBack;
+import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
 import org.mfsha.moosefs.takeover.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Fails a write to a chunk that the takeover has rolled back. Not thread-safe.
+ * Fails a write to a chunk that the takeover has undone. Not thread-safe.
  *
  * <p>Such a write exists only if a chunkserver had created the chunk, but did not answer the takeover's query about it.
  * mfsmaster would accept its end without checking that the file has the chunk (filesystem.c, fs_writeend), and
  * {@code fsync} would confirm data that is gone.
  */
-final class RolledBackWrites {
+final class UndoneWrites {
     private static final long MAX_WRITE_NANOS =
             Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
 
-    private record Write(RolledBack rolledBack, Set<Long> possibleWriters) {}
+    private record Write(Undone undone, Set<Long> possibleWriters) {}
 
     private final Map<Long, Write> byChunk = new HashMap<>();
     private final Map<Slot, Write> bySlot = new HashMap<>();
     private final InheritedState inherited;
     private final long startedAt;
 
-    RolledBackWrites(InheritedState inherited, long now) {
+    UndoneWrites(InheritedState inherited, long now) {
         this.inherited = inherited;
         this.startedAt = now;
     }
 
-    void add(RolledBack rolledBack) {
-        ChunkOperation operation = rolledBack.operation();
+    void add(Undone undone) {
+        ChunkOperation operation = undone.operation();
         var write = new Write(
-                rolledBack, new HashSet<>(inherited.openers(operation.inode()).toList()));
+                undone, new HashSet<>(inherited.openers(operation.inode()).toList()));
         byChunk.put(operation.chunk(), write);
         bySlot.put(new Slot(operation.inode(), operation.index()), write);
     }
 
     /**
      * Records a request. Returns an error reply for the client if the request ends or continues a write to a chunk that
-     * was rolled back, and empty otherwise.
+     * was undone, and empty otherwise.
      */
     Optional<Packet> refusal(long session, Packet request) {
         if (byChunk.isEmpty() || !Messages.isWellFormed(request)) {
@@ -65,7 +65,7 @@ final class RolledBackWrites {
         // A mount sends no other request for a chunk while it writes to it (chunkrwlock.c).
         Optional<Write> write = Messages.slot(request).map(bySlot::get);
         if (write.isPresent() && write.get().possibleWriters.contains(session)) {
-            if (Messages.continuesWrite(request) && write.get().rolledBack.mayExist()) {
+            if (Messages.continuesWrite(request) && write.get().undone.mayExist()) {
                 return Optional.of(error(request));
             }
             write.get().possibleWriters.remove(session);
@@ -78,7 +78,7 @@ final class RolledBackWrites {
     }
 
     /**
-     * Returns a description of each write to a rolled-back chunk whose end the proxy must still wait for. It names the
+     * Returns a description of each write to a undone chunk whose end the proxy must still wait for. It names the
      * chunk and the sessions that may be writing to it.
      */
     Stream<String> awaited(long now) {
@@ -86,8 +86,8 @@ final class RolledBackWrites {
             return Stream.empty();
         }
         return byChunk.values().stream()
-                .filter(write -> write.rolledBack.mayExist() && !write.possibleWriters.isEmpty())
+                .filter(write -> write.undone.mayExist() && !write.possibleWriters.isEmpty())
                 .map(write -> SessionSet.describe(write.possibleWriters) + " to end its write to "
-                        + write.rolledBack.operation().describe() + ", which was rolled back");
+                        + write.undone.operation().describe() + ", which was undone");
     }
 }

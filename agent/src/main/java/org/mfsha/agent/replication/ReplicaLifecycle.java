@@ -11,7 +11,7 @@ import org.mfsha.core.history.Position;
  * The state that the standby and leader roles share: this node's metadata and the leader that it follows. Written only
  * on the {@link ReplicaThread}; any thread may read it.
  */
-final class SharedState {
+final class ReplicaLifecycle {
     volatile ReplicaState state = new ReplicaState.NoData();
 
     /** The reason why this node has no hot standby. Meaningful only while it has none. */
@@ -39,7 +39,7 @@ final class SharedState {
 
     private final PeerTable peers;
 
-    SharedState(PeerTable peers, ColdStartMarker coldStart) {
+    ReplicaLifecycle(PeerTable peers, ColdStartMarker coldStart) {
         this.coldStart = coldStart;
         this.peers = peers;
     }

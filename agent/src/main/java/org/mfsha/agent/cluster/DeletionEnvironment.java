@@ -1,16 +1,13 @@
-package org.mfsha.agent.runtime;
+package org.mfsha.agent.cluster;
 
 import java.util.List;
-import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.DeletionRecord;
-import org.mfsha.agent.cluster.Members;
-import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.config.Node;
 import org.mfsha.core.NodeId;
 
 /** Connects the record of deletions to the membership, the core's view and the network. Thread-safe. */
-record DeletionEnvironment(Members members, CurrentView view, Network network) implements DeletionRecord.Environment {
+public record DeletionEnvironment(Members members, CurrentView view, Network network)
+        implements DeletionProtocol.Environment {
     @Override
     public List<String> peers() {
         return members.cluster().peers().stream().map(Node::name).toList();

@@ -11,30 +11,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.DurableFile;
 
-final class SessionNumberTest {
+final class IncarnationNumberTest {
     @TempDir
     private Path directory;
 
     @Test
     void incrementsNumberOnEveryStart() throws IOException {
-        assertThat(SessionNumber.next(directory)).isEqualTo(1);
-        assertThat(SessionNumber.next(directory)).isEqualTo(2);
-        assertThat(SessionNumber.next(directory)).isEqualTo(3);
+        assertThat(IncarnationNumber.next(directory)).isEqualTo(1);
+        assertThat(IncarnationNumber.next(directory)).isEqualTo(2);
+        assertThat(IncarnationNumber.next(directory)).isEqualTo(3);
     }
 
     @Test
     void rejectsCorruptFileInsteadOfReusingNumbers() throws IOException {
-        SessionNumber.next(directory);
+        IncarnationNumber.next(directory);
         Files.writeString(directory.resolve("session"), "0\n");
 
-        assertThatThrownBy(() -> SessionNumber.next(directory)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> IncarnationNumber.next(directory)).isInstanceOf(IOException.class);
     }
 
     @Test
     void rejectsNonNumericContent() throws IOException {
         DurableFile.write(directory.resolve("session"), List.of("one"));
 
-        assertThatThrownBy(() -> SessionNumber.next(directory))
+        assertThatThrownBy(() -> IncarnationNumber.next(directory))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("session");
     }

@@ -32,7 +32,7 @@ import org.mfsha.moosefs.recovery.Deletion;
  * command or because its connection has closed. It then stays in all records until a leader has verified its result. A
  * superfluous entry is harmless, so nodes do not confirm the removal of entries.
  */
-public final class DeletionRecord {
+public final class DeletionProtocol {
     /** The time after which a request to another node is repeated. */
     static final Duration RETRY = Duration.ofMillis(50);
 
@@ -148,7 +148,7 @@ public final class DeletionRecord {
     }
 
     /** Creates an empty record. */
-    public DeletionRecord(Environment environment, Duration lease, long now) {
+    public DeletionProtocol(Environment environment, Duration lease, long now) {
         this.environment = environment;
         this.holdTimeout = lease.toNanos() + HOLD_MARGIN;
         this.sweptAt = now;

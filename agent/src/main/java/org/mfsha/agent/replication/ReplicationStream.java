@@ -26,10 +26,10 @@ import org.mfsha.moosefs.wire.Route;
 
 /**
  * Replicates changelog entries into a log from one leader, or from the unmanaged mfsmaster before the first leader
- * is elected, until the session is closed.
+ * is elected, until the stream is closed.
  */
-final class ReplicationSession implements Adoption.ReplicationSource {
-    private static final Logger LOG = System.getLogger(ReplicationSession.class.getName());
+final class ReplicationStream implements Adoption.ReplicationSource {
+    private static final Logger LOG = System.getLogger(ReplicationStream.class.getName());
 
     /** The time for which entries are batched under load, and thus the maximum lag that batching adds. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(3);
@@ -40,7 +40,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
     private final ChangelogStream stream;
     private volatile boolean closed;
 
-    /** Receives the events of a session, on the session's thread. */
+    /** Receives the events of a stream, on the stream's thread. */
     interface Listener {
         /** Called after new entries have been appended to the log. */
         void onAdvanced();
@@ -52,7 +52,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
         void onFailed(String reason, boolean diverged);
     }
 
-    private ReplicationSession(
+    private ReplicationStream(
             Route route, ReplicaLog log, AckSender ackSender, ChangelogStream.GapFiller gapFiller, Listener listener) {
         this.master = route.master();
         this.ackSender = ackSender;
@@ -72,14 +72,14 @@ final class ReplicationSession implements Adoption.ReplicationSource {
      * @param ackSender tracks which entries have arrived on this host
      * @param leaderPosition supplies the position in the leader's last heartbeat, if it is reachable
      */
-    static ReplicationSession start(
+    static ReplicationStream start(
             FollowedLeader followedLeader,
             Supplier<Optional<Position>> leaderPosition,
             ReplicaLog log,
             AckSender ackSender,
             LogFetchClient logFetchClient,
             Listener listener) {
-        return new ReplicationSession(
+        return new ReplicationStream(
                 followedLeader.route(),
                 log,
                 ackSender,
@@ -97,9 +97,9 @@ final class ReplicationSession implements Adoption.ReplicationSource {
      * Starts replicating from the unmanaged mfsmaster. There is no agent to fill gaps, so entries that this mfsmaster
      * no longer has in memory are unavailable.
      */
-    static ReplicationSession startFromUnmanagedMaster(
+    static ReplicationStream startFromUnmanagedMaster(
             MasterProcess running, InetSocketAddress port, ReplicaLog log, AckSender ackSender, Listener listener) {
-        return new ReplicationSession(
+        return new ReplicationStream(
                 Route.to(port),
                 log,
                 ackSender,
@@ -117,17 +117,17 @@ final class ReplicationSession implements Adoption.ReplicationSource {
         return stream.drain(deadlineNanos);
     }
 
-    /** Returns the address of the metalogger port that this session replicates from. */
+    /** Returns the address of the metalogger port that this stream replicates from. */
     InetSocketAddress master() {
         return master;
     }
 
-    /** Returns whether the session is still replicating or trying to reconnect. */
+    /** Returns whether the stream is still replicating or trying to reconnect. */
     boolean isAlive() {
         return stream.isAlive();
     }
 
-    /** Stops the session. No further entries are appended to the log. */
+    /** Stops the stream. No further entries are appended to the log. */
     @Override
     public void close() {
         try {
@@ -246,7 +246,7 @@ final class ReplicationSession implements Adoption.ReplicationSource {
 
         @Override
         public void onStored(long nextVersion) {
-            if (!closed) { // A closed stream that was blocked on disk I/O may resume while the next session runs.
+            if (!closed) { // A closed stream that was blocked on disk I/O may resume while the next stream runs.
                 ackSender.setStoredVersion(nextVersion);
             }
         }

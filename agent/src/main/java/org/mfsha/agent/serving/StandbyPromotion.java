@@ -25,8 +25,8 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
  * Promotes a standby to the serving master. This is the final part of a takeover: it starts after a quorum has accepted
  * the new epoch, and ends when mfsmaster is listening.
  */
-public final class Takeover {
-    private static final Logger LOG = System.getLogger(Takeover.class.getName());
+public final class StandbyPromotion {
+    private static final Logger LOG = System.getLogger(StandbyPromotion.class.getName());
     private static final long MILLIS_PER_SECOND = 1_000;
     private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -42,7 +42,7 @@ public final class Takeover {
      *     limits the waits for the lease and for the virtual IP
      * @param lost the entries of the previous master that the standby lacks
      */
-    public Takeover(VirtualIp virtualIp, Duration startTimeout, LostTail lost) {
+    public StandbyPromotion(VirtualIp virtualIp, Duration startTimeout, LostTail lost) {
         this.virtualIp = virtualIp;
         this.startTimeout = startTimeout;
         this.lost = lost;
@@ -56,7 +56,7 @@ public final class Takeover {
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
      * @param mounts the sessions of the previous master
      */
-    public record TakeoverResult(
+    public record Result(
             ChangelogFile leaderLog, InheritedState inherited, boolean idsAreSafe, PreviousMounts mounts) {}
 
     /** The leader's lease, which continues to be renewed during the takeover. */
@@ -84,9 +84,9 @@ public final class Takeover {
      * @param proxied whether the recovery proxy receives the clients' connections
      * @param phases records the duration of each step
      * @return the state that is needed to start serving
-     * @throws IOException if a step failed and no client was served; the caller must roll back the epoch
+     * @throws IOException if a step failed and no client was served; the caller must undo the epoch
      */
-    public TakeoverResult run(
+    public Result run(
             Standby standby, Lineage lineage, Lease lease, Path leaderLogFile, boolean proxied, PhaseTimer phases)
             throws IOException, InterruptedException {
         EpochRecord epoch = lineage.last().orElseThrow();
@@ -134,7 +134,7 @@ public final class Takeover {
             marker.openGate(replicaDir, epoch.epoch(), standby.changelog().sizeBytes());
         }
         // All steps that can fail must precede the opening of the gate: once clients are served, entries can be
-        // salvaged but not rolled back.
+        // salvaged but not undone.
         ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
         phases.endPhase("append-takeover-entries");
 
@@ -154,7 +154,7 @@ public final class Takeover {
         unblockClients();
         virtualIp.announce();
         phases.endPhase("announce");
-        return new TakeoverResult(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
+        return new Result(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
     }
 
     /**
@@ -171,7 +171,7 @@ public final class Takeover {
 
     /**
      * Unblocks the clients that were blocked during an adoption. A failure is only logged, because the epoch must no
-     * longer be rolled back.
+     * longer be undone.
      */
     private void unblockClients() {
         try {

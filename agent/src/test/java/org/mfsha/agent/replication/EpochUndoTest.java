@@ -14,7 +14,7 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 
-final class EpochRollbackTest {
+final class EpochUndoTest {
     private static final Lineage BEFORE =
             new Lineage(List.of(new EpochRecord(7, new NodeId("b"), 1, EpochRecord.Reason.FIRST_START)));
     private static final Lineage FAILED =
@@ -22,20 +22,20 @@ final class EpochRollbackTest {
     private static final QuarantineMarker MARKER = new QuarantineMarker(20, "the takeover failed");
 
     @Test
-    void retriesRollbackUntilDiskWriteSucceeds(@TempDir Path root) throws Exception {
+    void retriesUndoUntilDiskWriteSucceeds(@TempDir Path root) throws Exception {
         var store = new ReplicaDirStore(root, TestOwnership.of(root));
         Path replica = Files.createDirectories(store.nextReplicaDir());
         store.saveLineage(replica, FAILED);
         Path blockingDirectory =
                 Files.createDirectories(replica.resolve("mfsha.quarantine").resolve("full"));
-        var rollback = new EpochRollback(store);
+        var undo = new EpochUndo(store);
 
-        rollback.add(replica, MARKER, BEFORE);
+        undo.add(replica, MARKER, BEFORE);
         assertThat(store.lineage(replica)).isEqualTo(FAILED);
 
         Files.delete(blockingDirectory);
         Files.delete(blockingDirectory.getParent());
-        rollback.writePending();
+        undo.writePending();
 
         assertThat(store.lineage(replica)).isEqualTo(BEFORE);
         assertThat(QuarantineMarker.read(replica)).contains(MARKER);
