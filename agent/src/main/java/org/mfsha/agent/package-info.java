@@ -7,7 +7,7 @@
  * <ol>
  *   <li>Entry points: {@code cli}, {@code runtime}.
  *   <li>Administration: {@code admin}.
- *   <li>Services: {@code replication}, {@code serving}, {@code backup}.
+ *   <li>Services: {@code role}, {@code replication}, {@code serving}, {@code backup}.
  *   <li>Infrastructure: {@code cluster}, {@code master}, {@code storage}, {@code config}, {@code workers}.
  * </ol>
  */

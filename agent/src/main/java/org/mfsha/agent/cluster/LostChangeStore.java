@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.moosefs.files.DurableFile;
-import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 import tools.jackson.jr.ob.JSON;
 
 /**

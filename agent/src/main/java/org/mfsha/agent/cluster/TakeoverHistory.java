@@ -21,7 +21,7 @@ import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
  * Stores all takeovers known to this node. Takeovers by other nodes are learned from their heartbeats. Lost changelog

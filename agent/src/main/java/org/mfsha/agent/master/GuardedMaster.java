@@ -25,7 +25,7 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.net.Interposer;
-import org.mfsha.moosefs.takeover.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 /**
  * Controls an mfsmaster process through its guard. Thread-safe. Commands take microseconds and never wait for a reply.

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.moosefs.files.Printable;
-import org.mfsha.moosefs.takeover.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 /**
  * Parses the lines that an mfsmaster writes to its standard error, which carry no log level. The patterns match the

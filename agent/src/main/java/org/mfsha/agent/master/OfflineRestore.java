@@ -17,7 +17,7 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.takeover.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
 
 /**
  * Runs {@code mfsmaster restore}, in which an unmodified mfsmaster loads a checkpoint, replays the changelog, saves the

@@ -9,7 +9,14 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.ReplicaLog;
-import org.mfsha.agent.serving.ReplicaThread;
+import org.mfsha.agent.replication.loading.UnmanagedMaster;
+import org.mfsha.agent.replication.state.CurrentLog;
+import org.mfsha.agent.replication.state.FollowedLeader;
+import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.replication.state.ReplicaThread;
+import org.mfsha.agent.replication.stream.AckService;
+import org.mfsha.agent.replication.stream.LogFetchClient;
+import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.wire.Route;
 
@@ -17,7 +24,7 @@ import org.mfsha.moosefs.wire.Route;
  * Keeps at most one {@link ReplicationStream} open, and ensures that entries are acknowledged only to the leader of
  * that stream. Used only on the {@link ReplicaThread}, except for {@link #ackService}.
  */
-final class Replicator {
+public final class Replicator {
     private final Supplier<Config> config;
     private final ReplicaLifecycle lifecycle;
     private final LogFetchClient logFetchClient;
@@ -104,12 +111,12 @@ final class Replicator {
                 .isPresent();
     }
 
-    AckService ackService() {
+    public AckService ackService() {
         return ackService;
     }
 
     /** Stops replication. No entry from a leader reaches the standby after this returns. */
-    void stop() {
+    public void stop() {
         ackService.stop(); // Stop acknowledging first: entries that arrive while the stream closes may be lost.
         stream.ifPresent(ReplicationStream::close);
         stream = Optional.empty();
@@ -118,7 +125,7 @@ final class Replicator {
     }
 
     /** Returns the current stream, which may have failed; empty after {@link #stop}. */
-    Optional<ReplicationStream> stream() {
+    public Optional<ReplicationStream> stream() {
         return stream;
     }
 

@@ -20,8 +20,22 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.LoadKilledException;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.loading.BuildExecutor;
+import org.mfsha.agent.replication.loading.LogPreparation;
+import org.mfsha.agent.replication.loading.ReplicaBuilder;
+import org.mfsha.agent.replication.loading.ReplicaSources;
+import org.mfsha.agent.replication.loading.StandbySwap;
+import org.mfsha.agent.replication.loading.UnmanagedMaster;
+import org.mfsha.agent.replication.state.DiskData;
+import org.mfsha.agent.replication.state.EpochUndo;
+import org.mfsha.agent.replication.state.FollowedLeader;
+import org.mfsha.agent.replication.state.ReceivedLog;
+import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.replication.state.ReplicaState;
+import org.mfsha.agent.replication.state.ReplicaThread;
+import org.mfsha.agent.replication.stream.LogFetchClient;
+import org.mfsha.agent.replication.stream.TailFetch;
 import org.mfsha.agent.serving.ActiveMaster;
-import org.mfsha.agent.serving.ReplicaThread;
 import org.mfsha.agent.storage.QuarantineMarker;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -45,7 +59,7 @@ import org.mfsha.moosefs.files.ChangelogFile;
  * status queries and for {@link #follow}, {@link #onLeaderLost}, {@link #fetchTail} and {@link #abandonFetch}, which
  * return immediately.
  */
-final class StandbyController {
+public final class StandbyController {
     private static final Logger LOG = System.getLogger(StandbyController.class.getName());
 
     /**
@@ -89,7 +103,7 @@ final class StandbyController {
     private boolean closed;
 
     /** @param prepareTakeover runs whenever a new standby has become hot */
-    StandbyController(
+    public StandbyController(
             Supplier<Config> config,
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
@@ -126,13 +140,13 @@ final class StandbyController {
      * Starts the controller. It first reports lost entries that a previous run of the agent has left unreported, and
      * then builds the replica.
      */
-    void start() throws IOException {
+    public void start() throws IOException {
         preparation.reportLosses();
         reconcile();
     }
 
     /** Starts following a leader and replicating its data. */
-    void follow(NodeId leader, Lineage lineage) {
+    public void follow(NodeId leader, Lineage lineage) {
         LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
@@ -167,7 +181,7 @@ final class StandbyController {
      * Handles the loss of contact with the leader. Replication from its mfsmaster continues for as long as entries
      * arrive.
      */
-    void onLeaderLost() {
+    public void onLeaderLost() {
         LOG.log(Level.INFO, "no leader is reachable");
         thread.run("handle the loss of the leader", () -> {
             readiness.onLeaderLost();
@@ -179,7 +193,7 @@ final class StandbyController {
      * Fetches entries from another node until the standby reaches {@code upTo}, or until a later action supersedes the
      * fetch.
      */
-    void fetchTail(NodeId from, Position upTo) {
+    public void fetchTail(NodeId from, Position upTo) {
         int generation = fetchGeneration.incrementAndGet();
         thread.run("fetch changelog entries from " + from, () -> {
             Event result;
@@ -204,7 +218,7 @@ final class StandbyController {
      * Executes the steps that bring the local data in line with the followed leader, and notifies the core of the
      * resulting status.
      */
-    void reconcile() throws IOException {
+    public void reconcile() throws IOException {
         executeSteps();
         events.selfChanged();
     }
@@ -300,7 +314,7 @@ final class StandbyController {
     }
 
     /** Rebuilds the standby without the given entries, which stay in the replaced files. */
-    void truncate(Step.Lost lost) throws IOException {
+    public void truncate(Step.Lost lost) throws IOException {
         if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().checkpointVersion() <= lost.fromVersion()) {
             String reason = "`mfsha failover` discards the diverged entries from version " + lost.fromVersion();
@@ -500,7 +514,7 @@ final class StandbyController {
      * rejected entry are kept as this node's copy of the metadata: the entry can be skipped, and MooseFS 3 saves only
      * on the hour.
      */
-    void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
+    public void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
         if (lifecycle.state.ifFollowing().equals(Optional.of(log)) && !closed) {
             if (log instanceof Standby standby) {
                 recordRejectedEntry(standby);
@@ -520,7 +534,7 @@ final class StandbyController {
     }
 
     /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
-    void recordRejectedEntry(Standby standby) {
+    public void recordRejectedEntry(Standby standby) {
         standby.rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
     }
 
@@ -539,7 +553,7 @@ final class StandbyController {
      * Polls for conditions that raise no event: the replica is due for a rebuild, the leader has become reachable, or
      * the initial metadata may now be created or imported.
      */
-    void check() throws IOException {
+    public void check() throws IOException {
         epochUndo.writePending();
         Optional<KnownLeader> leader = lifecycle
                 .followedLeader
@@ -591,7 +605,7 @@ final class StandbyController {
      * the replica is quarantined and a new one is built from the leader. The replica must not be used for a takeover or
      * as a source of changelog entries.
      */
-    void markCorrupt(Path replicaDir) throws IOException {
+    public void markCorrupt(Path replicaDir) throws IOException {
         if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().directory().equals(replicaDir)) {
             quarantine(
@@ -604,7 +618,7 @@ final class StandbyController {
      * Returns the replica status that this node reports. The log position includes entries that have arrived but are
      * not appended yet: they are appended before another node fetches them or this node takes over.
      */
-    ReplicaStatus status() {
+    public ReplicaStatus status() {
         ReplicaState state = lifecycle.state;
         ReplicaStatus status = state.status();
         Position appended = state instanceof ReplicaState.OnDisk ? lifecycle.finalPosition() : status.position();
@@ -617,27 +631,27 @@ final class StandbyController {
     }
 
     /** Abandons the fetch in progress, if any. Its result is not posted to the core. */
-    void abandonFetch() {
+    public void abandonFetch() {
         fetchGeneration.incrementAndGet();
     }
 
     /** Returns whether a replica build is running. */
-    boolean isBuildingReplica() {
+    public boolean isBuildingReplica() {
         return buildExecutor.isBusy() || preparation.isRunning();
     }
 
     /** Forgets the followed leader and abandons any replica build, because this node is about to take over. */
-    void leaveStandbyRole() {
+    public void leaveStandbyRole() {
         buildExecutor.abandon();
         lifecycle.followedLeader = Optional.empty();
     }
 
-    Replicator replicator() {
+    public Replicator replicator() {
         return replicator;
     }
 
     /** Stops replication. Builds that finish later are discarded. */
-    void close() {
+    public void close() {
         closed = true;
         replicator.stop();
     }

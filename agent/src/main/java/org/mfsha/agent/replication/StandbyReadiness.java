@@ -18,7 +18,7 @@ import org.mfsha.core.replica.Eligibility.Reason;
  * Determines whether a loaded standby is ready to take over, independently of the election. Checked every second.
  * Thread-safe.
  */
-final class StandbyReadiness {
+public final class StandbyReadiness {
     /**
      * After this many consecutive checks behind the position that the leader had at the preceding check, the standby is
      * considered too slow or disconnected.
@@ -37,7 +37,7 @@ final class StandbyReadiness {
     /**
      * @param conditions supplies the conditions that other components observe
      */
-    StandbyReadiness(PeerTable peers, Supplier<List<Condition>> conditions) {
+    public StandbyReadiness(PeerTable peers, Supplier<List<Condition>> conditions) {
         this.peers = peers;
         this.conditions = conditions;
     }
@@ -106,7 +106,7 @@ final class StandbyReadiness {
     }
 
     /** Returns why the standby is not ready to take over; see {@link Eligibility#blockers}. */
-    List<Condition> blockers() {
+    public List<Condition> blockers() {
         List<Condition> found = new ArrayList<>(conditions.get());
         if (stopped) {
             found.add(new Condition(

@@ -12,7 +12,7 @@ import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.replication.ReplicaController;
+import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;

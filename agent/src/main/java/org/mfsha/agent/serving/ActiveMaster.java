@@ -105,7 +105,7 @@ public final class ActiveMaster implements AutoCloseable {
      * @param syncMode the mode that was passed to {@link SyncReplication#prepareTakeover}
      * @param nodeAddress the address at which this agent reaches mfsmaster's metalogger port
      */
-    ActiveMaster(
+    public ActiveMaster(
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
@@ -148,7 +148,7 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */
-    void start() {
+    public void start() {
         undrain(); // The takeover tried to unblock clients only once; this retries.
         Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
         var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
@@ -176,7 +176,7 @@ public final class ActiveMaster implements AutoCloseable {
      * Schedules the end of each {@link StartupTimer} override. When its time has passed, mfsmaster is reloaded with the
      * operator's own value for that setting.
      */
-    void scheduleEndOfOverrides(MasterLauncher launcher) {
+    public void scheduleEndOfOverrides(MasterLauncher launcher) {
         for (StartupTimer timer : StartupTimer.values()) {
             retries.runAfter(
                     launcher.overrideDuration(timer),
@@ -245,7 +245,7 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Applies an epoch bump: the same log continues under a higher epoch. */
-    void enterEpoch(Lineage newLineage) throws IOException {
+    public void enterEpoch(Lineage newLineage) throws IOException {
         promoted.enterEpoch(newLineage);
         lineage = newLineage;
     }
@@ -254,14 +254,14 @@ public final class ActiveMaster implements AutoCloseable {
      * Handles the suspension of mfsmaster after the loss of the lease. Brings the leader log up to date, because the
      * next leader will query this node's log position.
      */
-    void onSuspended() {
+    public void onSuspended() {
         health.setSuspended(true);
         recovery.paused(Recovery.Pause.LEASE_LOST, true);
         var _ = tailer.poll();
     }
 
     /** Handles the resumption of mfsmaster after a suspension. */
-    void onResumed() {
+    public void onResumed() {
         health.setSuspended(false);
         recovery.paused(Recovery.Pause.LEASE_LOST, false);
     }
@@ -273,7 +273,7 @@ public final class ActiveMaster implements AutoCloseable {
      * @param replayedBy the successor whose mfsmaster must replay the entries, or the drain fails
      * @return the final log position
      */
-    Position drain(long requestedNanos, Optional<NodeId> replayedBy) throws IOException, InterruptedException {
+    public Position drain(long requestedNanos, Optional<NodeId> replayedBy) throws IOException, InterruptedException {
         if (drainedAt.isPresent()) {
             return drainedAt.get();
         }
@@ -328,12 +328,12 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Called on the core thread when a quorum has recorded the in-sync set. */
-    void onInSyncSetAgreed(Set<NodeId> standbys) {
+    public void onInSyncSetAgreed(Set<NodeId> standbys) {
         sync.onInSyncSetAgreed(standbys);
     }
 
     /** Unblocks the clients after a drain. */
-    void undrain() {
+    public void undrain() {
         drainedAt = Optional.empty();
         clientBlocker.unblock();
         recovery.paused(Recovery.Pause.DRAINING, false);
@@ -343,7 +343,7 @@ public final class ActiveMaster implements AutoCloseable {
      * Copies the remaining entries of the failed mfsmaster from its changelog file to the leader log. If the file has a
      * gap, only the entries before the gap are copied.
      */
-    void salvage() throws IOException {
+    public void salvage() throws IOException {
         tailer.close();
         Salvage.appendTail(directory(), logSegments.last());
     }
@@ -354,7 +354,7 @@ public final class ActiveMaster implements AutoCloseable {
      *
      * @param mayContinue polled every second; the wait ends when it returns false
      */
-    void saveAndExit(BooleanSupplier mayContinue) throws InterruptedException {
+    public void saveAndExit(BooleanSupplier mayContinue) throws InterruptedException {
         if (health.problem().isPresent() || health.toleratedHang().isPresent()) {
             return;
         }

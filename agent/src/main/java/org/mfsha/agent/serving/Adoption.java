@@ -18,7 +18,7 @@ import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
-import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
@@ -52,7 +52,7 @@ public final class Adoption {
         /** MooseFS 4 writes its changelog in another process (bgsaver.c), so the files can lack the last entries. */
         private static final Duration UNWRITTEN_PERIOD = Duration.ofSeconds(2);
 
-        LostTail lostTail() {
+        public LostTail lostTail() {
             return drained ? LostTail.NONE : LostTail.of(0, UNWRITTEN_PERIOD);
         }
     }

@@ -16,15 +16,15 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkOperationCheck;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.MetadataSource;
+import org.mfsha.moosefs.takeover.commands.ChunkOperation;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.commands.MetadataSource;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
 /** Runs a {@link ChunkOperationCheck} at the start of a takeover. An instance serves one takeover. Thread-safe. */
-final class ChunkOperationResolver {
+public final class ChunkOperationResolver {
     private static final Logger LOG = System.getLogger(ChunkOperationResolver.class.getName());
     private static final long POLL_MILLIS = 100;
 
@@ -53,7 +53,7 @@ final class ChunkOperationResolver {
      * @param isLeader polled during the search for the chunks that the lost operations have replaced; the search ends
      *     when it returns false
      */
-    static ChunkResolution run(
+    public static ChunkResolution run(
             ChunkOperationCheck check,
             KnownChunkservers known,
             Standby standby,

@@ -43,7 +43,7 @@ public final class PhaseTimer {
     }
 
     /** Returns when a phase last ended or advanced, on {@code CLOCK_BOOTTIME}. May be called by any thread. */
-    long progressAtNanos() {
+    public long progressAtNanos() {
         return progressAtNanos;
     }
 

@@ -46,7 +46,7 @@ public final class ReservationTransfer {
 
     private record Offer(long epoch, AppendReservations reservations) {}
 
-    ReservationTransfer(VirtualIp virtualIp, Network network) {
+    public ReservationTransfer(VirtualIp virtualIp, Network network) {
         this.virtualIp = virtualIp;
         this.network = network;
     }
@@ -57,7 +57,7 @@ public final class ReservationTransfer {
     }
 
     /** Reads the reservations of the leader's mfsmaster after its final drain, and keeps them for the successor. */
-    void offer(ActiveMaster master) {
+    public void offer(ActiveMaster master) {
         var client = new ReservationClient(virtualIp, TIMEOUT);
         AppendReservations found = client.read();
         Set<Long> unsettled = master.sessionsWithUnknownReservations(client::wasConnected);
@@ -77,7 +77,7 @@ public final class ReservationTransfer {
     }
 
     /** Starts to fetch the previous master's reservations, which only a switchover or an adoption provides. */
-    Future<AppendReservations> fetch(TakeoverRequest request, Optional<Adoption.Result> adoption) {
+    public Future<AppendReservations> fetch(TakeoverRequest request, Optional<Adoption.Result> adoption) {
         if (adoption.isPresent()) {
             return CompletableFuture.completedFuture(adoption.get().reservations());
         }
@@ -105,7 +105,7 @@ public final class ReservationTransfer {
      *
      * @return the sessions whose reservations are all in force again
      */
-    Set<Long> restore(Future<AppendReservations> fetched) {
+    public Set<Long> restore(Future<AppendReservations> fetched) {
         try {
             AppendReservations reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!reservations.files().isEmpty()) {

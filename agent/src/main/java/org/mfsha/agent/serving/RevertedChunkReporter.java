@@ -19,7 +19,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.layout.FileChunks;
-import org.mfsha.moosefs.takeover.ChunkSearch;
+import org.mfsha.moosefs.takeover.commands.ChunkSearch;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**

@@ -16,10 +16,10 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.ChangelogFollower;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.LostTail;
-import org.mfsha.moosefs.takeover.PreviousMounts;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 
 /**
  * Promotes a standby to the serving master. This is the final part of a takeover: it starts after a quorum has accepted

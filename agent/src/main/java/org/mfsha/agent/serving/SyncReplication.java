@@ -23,7 +23,7 @@ import org.mfsha.linux.net.ReplyControl;
  * under which the interposer releases mfsmaster's replies. It has no thread or clock; {@link StandbyWatch} drives it.
  * Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
  */
-final class SyncReplication {
+public final class SyncReplication {
     private static final Logger LOG = System.getLogger(SyncReplication.class.getName());
 
     /**
@@ -77,7 +77,7 @@ final class SyncReplication {
     }
 
     /** Sets the condition for the first replies after a takeover, when no standby is synchronous yet. */
-    static void prepareTakeover(Mode mode, ReplyControl replies) {
+    public static void prepareTakeover(Mode mode, ReplyControl replies) {
         var _ = replies.lock();
         replies.unlock(new BitSet(), mode == Mode.STRICT ? 0 : Long.MAX_VALUE);
     }

@@ -16,14 +16,15 @@ import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.role.LocalReplica;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.config.MasterPorts;
-import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 
 /**
  * The parameters of a takeover, as determined by the election.
@@ -58,7 +59,7 @@ public record TakeoverRequest(
      * @param reportAge the time since that heartbeat
      * @param lease the duration of a lease
      */
-    LostTail lostTail(Optional<Position> reported, Duration reportAge, Duration lease) {
+    public LostTail lostTail(Optional<Position> reported, Duration reportAge, Duration lease) {
         if (reason().isLossless()) {
             return LostTail.NONE;
         }
@@ -102,7 +103,7 @@ public record TakeoverRequest(
      *
      * @param finalPositionOf returns the position at which a node last shut down as the leader, if that is known
      */
-    TakeoverRequest withEvidenceOfShutdown(Function<String, Optional<Position>> finalPositionOf) {
+    public TakeoverRequest withEvidenceOfShutdown(Function<String, Optional<Position>> finalPositionOf) {
         var inherited = new Position(lineage.beforeLatestLog().epoch(), lineage.firstVersionOf(epoch()));
         boolean isComplete = reason() == EpochRecord.Reason.LEASE_LOST
                 && previousLeader().flatMap(finalPositionOf).equals(Optional.of(inherited));
@@ -115,7 +116,7 @@ public record TakeoverRequest(
     }
 
     /** Returns the name of the leader that wrote the previous log, or empty at the cluster's first start. */
-    Optional<String> previousLeader() {
+    public Optional<String> previousLeader() {
         return lineage.beforeLatestLog().last().map(epoch -> epoch.leader().name());
     }
 
@@ -132,7 +133,7 @@ public record TakeoverRequest(
      *
      * @param history returns the takeover that started an epoch
      */
-    boolean areAllChangesAnswered(LongFunction<Optional<TakeoverRecord>> history) {
+    public boolean areAllChangesAnswered(LongFunction<Optional<TakeoverRecord>> history) {
         return reason() == EpochRecord.Reason.SWITCHOVER
                 && lineage.beforeLatestLog()
                         .latestLogStart()
@@ -143,7 +144,7 @@ public record TakeoverRequest(
     }
 
     /** Returns the last known state of the previous leader, for the recovery. */
-    Recovery.Predecessor predecessor(
+    public Recovery.Predecessor predecessor(
             ClusterConfig cluster, KnownConnections known, KnownChunkservers chunkservers, MasterPorts ports) {
         boolean hostMayBeDown = reason() == EpochRecord.Reason.LEASE_LOST || reason() == EpochRecord.Reason.FORCED;
         String previous = previousLeader().orElse("");
@@ -163,10 +164,11 @@ public record TakeoverRequest(
      *
      * @param adoption present if the takeover replaced an unmanaged mfsmaster
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
-     * @param unverifiedChunks the number of {@link org.mfsha.moosefs.takeover.ChunkResolution#unverified} operations
+     * @param unverifiedChunks the number of {@link org.mfsha.moosefs.takeover.commands.ChunkResolution#unverified}
+     *     operations
      * @param coldStart see {@link LocalReplica#isColdStart}
      */
-    TakeoverRecord toRecord(
+    public TakeoverRecord toRecord(
             Optional<Adoption.Result> adoption,
             Instant listeningAt,
             boolean idsAreSafe,

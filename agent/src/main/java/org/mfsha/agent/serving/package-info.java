@@ -1,11 +1,6 @@
 /**
  * Promotes a hot standby to the serving master, and runs the leader's tasks while it serves.
  *
- * <p>{@link org.mfsha.agent.serving.LeaderController} owns the leader role: it executes the core's actions, holds the
- * lease, and controls the mfsmaster process. It reaches the replica only through
- * {@link org.mfsha.agent.serving.LocalReplica}, which the {@code replication} package implements. Its blocking work
- * runs on the {@link org.mfsha.agent.serving.ReplicaThread}, which it shares with the standby role.
- *
  * <p>{@link org.mfsha.agent.serving.StandbyPromotion} implements the final steps of the protocol, in this order:
  * persist the epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening,
  * and announce the virtual IP.

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.DurableFile;
-import org.mfsha.moosefs.takeover.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 /**
  * Tracks the changelog entry that prevents this node from running a standby because mfsmaster cannot replay it, and

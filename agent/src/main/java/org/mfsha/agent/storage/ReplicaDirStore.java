@@ -21,8 +21,8 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
-import org.mfsha.moosefs.takeover.CheckpointRepair;
-import org.mfsha.moosefs.takeover.ReplayFilter;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 
 /**
  * Manages this node's directories under DATA_PATH: replicas, leader logs, the archive and runtime files. The package

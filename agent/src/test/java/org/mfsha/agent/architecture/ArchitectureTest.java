@@ -49,6 +49,7 @@ final class ArchitectureTest {
     @Test
     void libraryPackagesHaveNoDependencyCycles() {
         slices().matching("org.mfsha.moosefs.(*)..").should().beFreeOfCycles().check(ALL);
+        slices().matching("org.mfsha.moosefs.(**)").should().beFreeOfCycles().check(ALL);
         slices().matching("org.mfsha.linux.(*)..").should().beFreeOfCycles().check(ALL);
     }
 
@@ -105,7 +106,7 @@ final class ArchitectureTest {
                 .layer("administration")
                 .definedBy("..agent.admin..")
                 .layer("services")
-                .definedBy("..agent.serving..", "..agent.replication..", "..agent.backup..")
+                .definedBy("..agent.role", "..agent.serving..", "..agent.replication..", "..agent.backup..")
                 .layer("infrastructure")
                 .definedBy(
                         "..agent.cluster..",
@@ -123,10 +124,11 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onlyServingAndReplicationControlStandbyProcesses() {
+    void onlyTheRolesControlStandbyProcesses() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages("..agent.serving..", "..agent.replication..", "..agent.master.standby")
+                .resideOutsideOfPackages(
+                        "..agent.role", "..agent.serving..", "..agent.replication..", "..agent.master.standby")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("..agent.master.standby", "..agent.serving.proxy")
@@ -150,6 +152,7 @@ final class ArchitectureTest {
                         "..agent.runtime",
                         "..agent.admin.operations",
                         "..agent.admin.hooks",
+                        "..agent.role",
                         "..agent.serving..",
                         "..agent.replication..",
                         "..agent.backup.verify",

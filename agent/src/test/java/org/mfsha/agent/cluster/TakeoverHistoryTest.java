@@ -26,7 +26,7 @@ import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
-import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 
 final class TakeoverHistoryTest {
     private static final List<Phase> PHASES = List.of(new Phase("preparing", 1_200), new Phase("announce", 30));

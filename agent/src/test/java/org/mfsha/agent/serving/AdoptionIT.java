@@ -34,7 +34,7 @@ import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
-import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MetaloggerClient;

@@ -40,7 +40,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests the promotion of a hot standby to a serving master with the real mfsmaster, gate and guard. */

@@ -20,7 +20,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
-import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.wire.AppendReservations;
 
 final class TakeoverRequestTest {

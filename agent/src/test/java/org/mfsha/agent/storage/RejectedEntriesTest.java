@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.ChangelogEntry;
-import org.mfsha.moosefs.takeover.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 final class RejectedEntriesTest {
     @TempDir

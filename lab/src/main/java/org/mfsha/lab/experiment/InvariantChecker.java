@@ -16,7 +16,7 @@ import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 
 /** Checks the observations of a round against mfsha's guarantees and returns the violations. */
 final class InvariantChecker {

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 
 /**
  * Finds orphaned chunk locks in a changelog. {@code WRITE} locks a chunk or renews its lock, and {@code UNLOCK} and

@@ -25,7 +25,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 import org.mfsha.linux.ProcessExit;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 
 /** Tests a rolling upgrade of MooseFS under client load, in the order that {@code mfsha doctor} recommends. */
 @Tag("long")

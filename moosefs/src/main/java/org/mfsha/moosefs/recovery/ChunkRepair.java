@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.mfsha.moosefs.recovery.Messages.Slot;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
 
 /**

@@ -14,8 +14,8 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 

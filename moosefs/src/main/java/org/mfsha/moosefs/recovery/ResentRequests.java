@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.moosefs.files.Printable;
-import org.mfsha.moosefs.takeover.RecentChanges;
-import org.mfsha.moosefs.takeover.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.RecentChanges.Name;
-import org.mfsha.moosefs.takeover.RecentChanges.Operation;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
 import org.mfsha.moosefs.wire.Packet;
 
 /**

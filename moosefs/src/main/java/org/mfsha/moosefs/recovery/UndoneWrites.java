@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
-import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
-import org.mfsha.moosefs.takeover.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.commands.ChunkOperation;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution.Undone;
 import org.mfsha.moosefs.wire.Packet;
 
 /**

@@ -17,7 +17,29 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.MountTracker;
+import org.mfsha.moosefs.takeover.clients.OpenInodes;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.clients.RecentChangeTracker;
+import org.mfsha.moosefs.takeover.clients.RecentCreations;
+import org.mfsha.moosefs.takeover.clients.SessionTracker;
+import org.mfsha.moosefs.takeover.commands.ChunkLock;
+import org.mfsha.moosefs.takeover.commands.ChunkLockTracker;
+import org.mfsha.moosefs.takeover.commands.ChunkOperation;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationTracker;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.commands.ChunkVersions;
+import org.mfsha.moosefs.takeover.commands.ChunkserverTracker;
+import org.mfsha.moosefs.takeover.ids.ChunkIdTracker;
+import org.mfsha.moosefs.takeover.ids.FreeInodeTracker;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.replay.RealSizeTracker;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
+import org.mfsha.moosefs.takeover.tracking.TolerantReader;
+import org.mfsha.moosefs.takeover.tracking.Tracker;
 
 /**
  * Computes the takeover entries, which a standby appends to its changelog before its gate opens. To do so it processes

@@ -6,8 +6,8 @@
  * writers never received a reply. In addition, a master that lacks the last entries of its failed predecessor would
  * reassign chunk ids and inode numbers that clients already use. Ordinary changelog entries solve all three problems:
  * {@link org.mfsha.moosefs.takeover.TakeoverEntries} processes every entry of the standby's changelog and computes the
- * entries to append. {@link org.mfsha.moosefs.takeover.LostChangeDescriber} describes, for the operator, the entries
- * that existed only on a failed master.
+ * entries to append. {@link org.mfsha.moosefs.takeover.lost.LostChangeDescriber} describes, for the operator, the
+ * entries that existed only on a failed master.
  *
  * <p>mfsmaster may be newer than mfsha. {@link org.mfsha.moosefs.files.ChangelogOperation} declares the effects of the
  * recognized operations. Each {@code Tracker} documents how it handles others, so that no entry is generated that

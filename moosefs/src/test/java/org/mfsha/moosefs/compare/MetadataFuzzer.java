@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.takeover.LostTail;
-import org.mfsha.moosefs.takeover.PathResolver;
-import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.lost.PathResolver;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 
 /** Fuzzes the readers of metadata files. They may throw only IOException, and a file must be equal to itself. */
 public final class MetadataFuzzer {

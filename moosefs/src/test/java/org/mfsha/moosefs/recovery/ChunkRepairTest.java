@@ -17,9 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} handles a chunk whose version increase was interrupted by the takeover. */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 
 /** Tests a file that is open in session 2, and in session 1, which left 30 s before the takeover. */
 final class DepartedSessionsTest {

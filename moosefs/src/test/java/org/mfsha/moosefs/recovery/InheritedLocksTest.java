@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} resolves the chunk locks that the previous master granted. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.Packet;
 
 /**

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
 
 class ProxyMemoryTest {
     @Test

@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.RecentChanges;
-import org.mfsha.moosefs.takeover.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests {@link ResentRequests} through the policy. All sessions have mounted the directory with inode 9. */

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.InheritedState.Creation;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.Creation;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 

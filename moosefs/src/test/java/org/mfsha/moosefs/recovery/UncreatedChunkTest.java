@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests when {@link RecoveryPolicy} erases a chunk that was logged, but that no chunkserver has created. */

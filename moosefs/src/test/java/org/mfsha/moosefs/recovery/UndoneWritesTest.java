@@ -15,8 +15,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkResolution.Undone;
+import org.mfsha.moosefs.takeover.commands.ChunkOperation;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution.Undone;
 
 class UndoneWritesTest {
     private final Scenario scenario = new Scenario(Map.of((long) FILE, Set.of(1L)));

@@ -7,10 +7,10 @@ import java.util.Set;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.layout.FileChunks;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
-import org.mfsha.moosefs.takeover.ChunkOperation;
-import org.mfsha.moosefs.takeover.ChunkOperationCheck;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.MetadataSource;
+import org.mfsha.moosefs.takeover.commands.ChunkOperation;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.commands.MetadataSource;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
 /**

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.mfsha.moosefs.recovery.AppendRisks;
-import org.mfsha.moosefs.takeover.ChunkResolution;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /**
  * Records the results of applications, and checks each {@link Invariant} against them. It uses nothing of the policy

@@ -21,9 +21,9 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.simulation.Application.Kind;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.LostTail;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 /**

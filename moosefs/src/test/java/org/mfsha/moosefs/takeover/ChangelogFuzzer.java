@@ -13,6 +13,10 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.lost.LostChangeDescriber;
+import org.mfsha.moosefs.takeover.lost.PathResolver;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 /**

@@ -18,6 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.SessionTracker;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 /** Checks the memory budget of docs/design/safety.md in a JVM with the agent's heap. */

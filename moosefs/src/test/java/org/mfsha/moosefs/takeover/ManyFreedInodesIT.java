@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 /** Runs the trackers in a process of their own, with a sixteenth of the agent's heap. Needs 800 MB of disk space. */

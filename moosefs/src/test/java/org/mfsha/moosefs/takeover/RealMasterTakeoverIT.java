@@ -31,6 +31,8 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.testing.OfflineRestore;
 import org.mfsha.moosefs.testing.RealMaster;
 import org.mfsha.moosefs.wire.ClientList;

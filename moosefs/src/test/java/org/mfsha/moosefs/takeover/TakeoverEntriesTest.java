@@ -19,7 +19,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.takeover.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.commands.ChunkLockTracker;
+import org.mfsha.moosefs.takeover.ids.ChunkIdTracker;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 class TakeoverEntriesTest {

@@ -28,6 +28,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirAssembler;
 import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.SampleFileSystem;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 

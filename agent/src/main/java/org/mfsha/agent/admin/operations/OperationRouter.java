@@ -14,7 +14,7 @@ import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.rpc.OperationType;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.transport.RemoteException;
-import org.mfsha.agent.replication.LogFetchClient;
+import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;

@@ -9,7 +9,7 @@ import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.storage.RejectedEntries;
-import org.mfsha.moosefs.takeover.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
 /** Implements {@code mfsha skip-entry}. */
 public record SkipEntryOperation(RejectedEntries rejected) implements Operation<Api.SkipEntry, String> {

@@ -29,9 +29,9 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.takeover.CheckpointRepair;
-import org.mfsha.moosefs.takeover.IssuedIds;
-import org.mfsha.moosefs.takeover.ReplayFilter;
+import org.mfsha.moosefs.takeover.ids.IssuedIds;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 
 /**
  * Restores a given version of the metadata into an empty directory, using an unmodified mfsmaster. A corrupt segment is

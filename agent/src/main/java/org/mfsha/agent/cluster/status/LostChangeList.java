@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
  * The changes that were lost in a takeover, or one page of that list.

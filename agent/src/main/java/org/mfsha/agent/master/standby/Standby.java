@@ -33,14 +33,14 @@ import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.takeover.CheckpointRepair;
-import org.mfsha.moosefs.takeover.ChunkOperationCheck;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.LostTail;
-import org.mfsha.moosefs.takeover.MetadataSource;
-import org.mfsha.moosefs.takeover.RejectedEntry;
-import org.mfsha.moosefs.takeover.ReplayFilter;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.commands.MetadataSource;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.RejectedEntry;
+import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 
 /**
  * A hot standby: an mfsmaster that has loaded a replica and that the gate blocks at the end of its changelog. This

@@ -19,7 +19,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.files.ReplicaDirSource;
 import org.mfsha.moosefs.layout.FileChunks;
-import org.mfsha.moosefs.takeover.MetadataSource;
+import org.mfsha.moosefs.takeover.commands.MetadataSource;
 
 /**
  * Reads the changelog and the earlier states of a standby's metadata. For any state other than that of the checkpoint,

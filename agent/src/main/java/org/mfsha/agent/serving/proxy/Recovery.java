@@ -49,9 +49,9 @@ import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.recovery.ResendReport;
-import org.mfsha.moosefs.takeover.ChunkResolution;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.PreviousMounts;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**

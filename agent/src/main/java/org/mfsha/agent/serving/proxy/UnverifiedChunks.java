@@ -13,7 +13,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.moosefs.files.Printable;
-import org.mfsha.moosefs.takeover.ChunkResolution.Unverified;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**

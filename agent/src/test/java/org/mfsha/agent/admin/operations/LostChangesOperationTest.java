@@ -22,7 +22,7 @@ import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
-import org.mfsha.moosefs.takeover.LostChange;
+import org.mfsha.moosefs.takeover.lost.LostChange;
 
 final class LostChangesOperationTest {
     @TempDir

@@ -19,7 +19,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.transport.RemoteException;
-import org.mfsha.agent.replication.LogFetchClient;
+import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 

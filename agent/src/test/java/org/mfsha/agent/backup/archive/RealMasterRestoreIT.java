@@ -28,7 +28,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.compare.MetadataComparison;
 import org.mfsha.moosefs.files.MetadataFile;
-import org.mfsha.moosefs.takeover.IssuedIds;
+import org.mfsha.moosefs.takeover.ids.IssuedIds;
 
 /**
  * Verifies that a restore from the archive yields exactly the requested version, by comparing the result with the

@@ -44,8 +44,8 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
-import org.mfsha.moosefs.takeover.CheckpointRepair;
-import org.mfsha.moosefs.takeover.LostTail;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
 
 /** Tests a standby with the real mfsmaster, gate and guard. */
 @Tag("moosefs")

@@ -33,8 +33,8 @@ import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration.Progress;
-import org.mfsha.moosefs.takeover.InheritedState;
-import org.mfsha.moosefs.takeover.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.RecentChanges;
 
 /**
  * Tests the I/O of the recovery proxy on ordinary loopback sockets. The test acts as both the clients and the master,

@@ -1,0 +1,257 @@
+package org.mfsha.agent.replication.loading;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.MasterConfig;
+import org.mfsha.agent.master.ImportPermit;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.config.MasterConfigFile;
+
+/**
+ * Tracks the unmanaged mfsmaster: an mfsmaster that was already serving on this host before mfsha was set up. It must
+ * not be disturbed until it is adopted, so the virtual IP stays in place, no packets are blocked, and this node votes
+ * for no other node. Thread-safe.
+ *
+ * <p>Adoption is possible only while no leader of this cluster is known and this node has never had a leader's data. An
+ * mfsmaster that is started outside mfsha after that is never adopted.
+ */
+public final class UnmanagedMaster {
+    private static final Logger LOG = System.getLogger(UnmanagedMaster.class.getName());
+
+    private final MasterConfig config;
+    private final boolean requiresApproval;
+    private final ImportPermit permit;
+    private volatile boolean adoptable;
+    private volatile boolean adoptionAllowed;
+    private volatile String lastAdoptionFailure = "";
+    private Optional<MasterProcess> lastFound = Optional.empty();
+    private volatile String lastSearchError = "";
+    private volatile Optional<AdoptionTarget> adoptionTarget = Optional.empty();
+
+    /** A standby and the unmanaged mfsmaster from which its replica was built. */
+    private record AdoptionTarget(Standby standby, MasterProcess master) {}
+
+    public UnmanagedMaster(Config config) {
+        this.config = config.master();
+        this.permit = ImportPermit.of(config);
+        // With an external failover manager, its promotion request counts as approval.
+        this.requiresApproval = !config.cluster().isExternal();
+    }
+
+    /**
+     * Determines at startup whether this node may adopt an unmanaged mfsmaster, and logs it if one is running.
+     *
+     * @param newMember whether this node has never accepted an epoch
+     */
+    public void detect(ReplicaDirStore store, boolean newMember) throws IOException {
+        Optional<Path> replicaDir = store.newestReplicaDir();
+        // The replica's lineage takes precedence: an epoch may have been accepted without any leader serving in it.
+        adoptable = replicaDir.isPresent() ? hasEmptyLineage(store, replicaDir.get()) : newMember;
+        if (!adoptable) {
+            revokePermit(); // The previous agent may have exited during the first takeover.
+        }
+        master().ifPresent(found -> LOG.log(
+                Level.INFO,
+                "found unmanaged mfsmaster (pid {0}) serving from {1}; it "
+                        + "keeps running until this node is allowed to adopt it",
+                found.pid(),
+                found.directory()));
+    }
+
+    private static boolean hasEmptyLineage(ReplicaDirStore store, Path replicaDir) {
+        try {
+            return store.lineage(replicaDir).records().isEmpty();
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "could not read the lineage of the newest replica; "
+                            + "assuming that it contains data from a leader: {0}",
+                    e.getMessage());
+            return false;
+        }
+    }
+
+    /** Returns whether this node may import the metadata of an existing MooseFS installation into the cluster. */
+    public boolean mayImportData() {
+        return adoptable;
+    }
+
+    /** Returns whether the operator has chosen this node's installation as the source of the cluster's metadata. */
+    public boolean hasImportPermit() {
+        return permit.isGranted();
+    }
+
+    private void revokePermit() {
+        try {
+            permit.revoke();
+        } catch (IOException e) {
+            // While DATA_PATH exists, its replicas prevent another import. The next start of the agent tries again.
+            LOG.log(Level.WARNING, "could not mark the metadata in {0} as outdated: {1}", installation(), e);
+        }
+    }
+
+    /** Returns the data directory of the existing MooseFS installation. */
+    Path installation() {
+        return config.dataPath();
+    }
+
+    /**
+     * Returns whether the installation has saved metadata to import, or a running mfsmaster, which may not have saved
+     * any yet.
+     */
+    public boolean hasInstallation() {
+        if (isRunning()) {
+            return true;
+        }
+        Path installation = installation();
+        try {
+            return new OutdatedInstallation(installation).hasMetadata();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not list the MooseFS data directory {0}: {1}", installation, e.getMessage());
+            return true; // Otherwise the cluster could start with an empty file system.
+        }
+    }
+
+    /** Returns whether an unmanaged mfsmaster that can be adopted is running. */
+    public boolean isRunning() {
+        return master().isPresent();
+    }
+
+    /**
+     * Returns the process of the unmanaged mfsmaster, or empty if none is running or adoption is no longer possible.
+     */
+    synchronized Optional<MasterProcess> master() {
+        if (!adoptable) {
+            return Optional.empty();
+        }
+        if (lastFound.filter(MasterProcess::isAlive).isEmpty()) {
+            lastFound = search();
+        }
+        return lastFound;
+    }
+
+    private Optional<MasterProcess> search() {
+        try {
+            Optional<MasterProcess> found = MasterProcess.find(config.dataPath());
+            lastSearchError = "";
+            return found;
+        } catch (IOException e) {
+            if (!lastSearchError.equals(e.getMessage())) {
+                lastSearchError = Failures.message(e);
+                LOG.log(
+                        Level.WARNING,
+                        "could not determine whether an mfsmaster is running in {0}: {1}",
+                        config.dataPath(),
+                        lastSearchError);
+            }
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Disables adoption permanently. Called when the cluster has a leader.
+     *
+     * @return the unmanaged mfsmaster, if it is still running
+     */
+    public Optional<MasterProcess> disableAdoption() {
+        Optional<MasterProcess> running = master();
+        if (adoptable) {
+            revokePermit();
+        }
+        adoptable = false;
+        adoptionTarget = Optional.empty();
+        return running;
+    }
+
+    /** Builds a replica from the unmanaged mfsmaster and starts a standby on it. */
+    Standby buildReplica(ReplicaBuilder builder, MasterProcess running) throws IOException, InterruptedException {
+        Standby standby = builder.fromUnmanagedMaster(metaloggerAddress(), running.directory());
+        adoptionTarget = Optional.of(new AdoptionTarget(standby, running));
+        return standby;
+    }
+
+    /** Returns the address of the unmanaged mfsmaster's metalogger port. */
+    public InetSocketAddress metaloggerAddress() throws IOException {
+        MasterConfigFile file = MasterConfigFile.read(config.cfg());
+        String host = file.value(MasterConfigFile.METALOGGERS_HOST).orElse("*");
+        return new InetSocketAddress(
+                host.equals("*") ? "127.0.0.1" : host, config.ports().metaloggers());
+    }
+
+    /**
+     * Returns the unmanaged mfsmaster from which the standby's replica was built, or empty if the replica has another
+     * source. The process may have exited since.
+     */
+    public Optional<MasterProcess> sourceOf(Standby standby) {
+        return adoptionTarget.filter(target -> target.standby() == standby).map(AdoptionTarget::master);
+    }
+
+    /** Returns whether an unmanaged mfsmaster is running and there is no standby that was built from it. */
+    public boolean isRunningButNotSourceOf(Optional<Standby> standby) {
+        Optional<MasterProcess> running = master();
+        return running.isPresent() && !running.equals(standby.flatMap(this::sourceOf));
+    }
+
+    /** Grants or withdraws the operator's approval to adopt the unmanaged mfsmaster. */
+    public void setAdoptionAllowed(boolean allow) {
+        if (allow) {
+            lastAdoptionFailure = "";
+        }
+        adoptionAllowed = allow;
+    }
+
+    /** Returns whether the operator's approval is still in effect. */
+    public boolean isAdoptionAllowed() {
+        return adoptionAllowed;
+    }
+
+    /** Records why the adoption failed, so that it can be reported to the operator, and withdraws the approval. */
+    public void adoptionFailed(String reason) {
+        lastAdoptionFailure = reason;
+        adoptionAllowed = false;
+    }
+
+    /** Returns why the most recently approved adoption failed, or an empty string if no failure was recorded. */
+    public String lastAdoptionFailure() {
+        return lastAdoptionFailure;
+    }
+
+    /**
+     * Returns a problem if the unmanaged mfsmaster listens on other ports than mfsha would use, or if that cannot be
+     * determined.
+     */
+    public Optional<Problem> problem() {
+        try {
+            Optional<MasterProcess> running = master();
+            if (running.isPresent()) {
+                return running.get().portMismatch(config.ports()).map(ProblemId.MASTER_CONFIG_ERROR::problem);
+            }
+            if (adoptable && !lastSearchError.isEmpty()) {
+                throw new IOException(lastSearchError);
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    ProblemId.CHECK_FAILED.problem("could not check the unmanaged mfsmaster: " + Failures.message(e)));
+        }
+    }
+
+    /** Returns why this node may not adopt the unmanaged mfsmaster yet, or empty if nothing prevents it. */
+    public Optional<String> blocker() {
+        return requiresApproval && !adoptionAllowed
+                ? master().map(running -> "it replicates from the unmanaged mfsmaster (pid " + running.pid()
+                        + ") on its host and is ready to adopt it: run `mfsha adopt` on that host")
+                : Optional.empty();
+    }
+}

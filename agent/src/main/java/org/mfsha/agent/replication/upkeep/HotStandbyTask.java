@@ -1,0 +1,27 @@
+package org.mfsha.agent.replication.upkeep;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.workers.Workers;
+
+/** Periodic background work that is needed only while this node has a hot standby. */
+interface HotStandbyTask {
+    Duration INTERVAL = Duration.ofSeconds(15);
+
+    /** Runs the task once. It may block, because each task has its own thread. */
+    void run(Standby standby) throws InterruptedException;
+
+    /** Repeats the task until the agent fails. */
+    default void start(String name, ReplicaLifecycle lifecycle, Cluster cluster) {
+        Workers.startPeriodic(name, INTERVAL, cluster.failed(), () -> {
+            Optional<Standby> standby = lifecycle.state.ifHot();
+            if (standby.isPresent()) {
+                run(standby.get());
+            }
+            return true;
+        });
+    }
+}

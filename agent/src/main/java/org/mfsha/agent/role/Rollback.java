@@ -1,0 +1,219 @@
+package org.mfsha.agent.role;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.backup.archive.Archive;
+import org.mfsha.agent.backup.archive.Catalogue;
+import org.mfsha.agent.backup.archive.Restorer;
+import org.mfsha.agent.backup.archive.Timeline;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.replication.loading.StandbySwap;
+import org.mfsha.agent.replication.state.DiskData;
+import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.replication.state.ReplicaState;
+import org.mfsha.agent.replication.state.ReplicaThread;
+import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.storage.FileTrees;
+import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.history.RollbackVersion;
+import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.files.ReplicaDir;
+
+/**
+ * Executes {@code mfsha rollback} on the leader, in the background, as {@link RollbackRules} decides. Thread-safe.
+ *
+ * <p>The leader stops its mfsmaster and resigns with a {@link RollbackVersion}, so that no other node is eligible. It
+ * then restores the metadata, stores it as a new replica with that version, and wins an ordinary election. The lineage
+ * file of that replica is the only persistent step: after a crash, the cluster continues either with the old or with
+ * the restored metadata. The replaced replicas are archived like any others.
+ */
+public final class Rollback {
+    private static final Logger LOG = System.getLogger(Rollback.class.getName());
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration LOAD_TIMEOUT = Duration.ofHours(6);
+
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaThread thread;
+    private final ReplicaDirStore store;
+    private final Cluster cluster;
+    private final KnownConnections connections;
+    private boolean running;
+    private boolean succeeded;
+    private String message = "the agent has restarted: `mfsha history` shows whether the rollback took place";
+
+    Rollback(
+            ReplicaLifecycle lifecycle,
+            ReplicaThread thread,
+            ReplicaDirStore store,
+            Cluster cluster,
+            KnownConnections connections) {
+        this.lifecycle = lifecycle;
+        this.thread = thread;
+        this.store = store;
+        this.cluster = cluster;
+        this.connections = connections;
+    }
+
+    /** Returns the state of the current or latest rollback. While it runs, waits up to a second for a change. */
+    @SuppressWarnings("WaitNotInLoop") // The caller polls, because a rollback can take longer than a request may.
+    public synchronized Api.RollbackState state() throws OperationException {
+        try {
+            if (running) {
+                wait(TimeUnit.SECONDS.toMillis(1));
+            }
+        } catch (InterruptedException e) {
+            throw CoreClient.interrupted();
+        }
+        return new Api.RollbackState(running, succeeded, message);
+    }
+
+    /**
+     * Returns the node and the mounts that a rollback would affect.
+     *
+     * @throws OperationException if this node cannot start a rollback now
+     */
+    public Api.RollbackPreview preview() throws OperationException {
+        requireServing();
+        Config config = cluster.members().config();
+        return new Api.RollbackPreview(
+                config.cluster().self().name(),
+                connections.all().stream()
+                        .filter(each -> each.port() == config.master().ports().clients())
+                        .map(each -> each.client().getAddress().getHostAddress())
+                        .distinct()
+                        .sorted()
+                        .toList());
+    }
+
+    /**
+     * Starts a rollback and returns immediately.
+     *
+     * @throws OperationException if this node cannot start a rollback now
+     */
+    public synchronized Api.RollbackState start(Api.Rollback request) throws OperationException {
+        if (running) {
+            throw new OperationException("another rollback is in progress");
+        }
+        ActiveMaster master = requireServing();
+        report(true, false, "testing the restore of version " + request.version() + " while the cluster serves");
+        Workers.startVirtual("rollback", () -> {
+            try {
+                report(false, true, run(request, master));
+            } catch (IOException | RuntimeException e) {
+                LOG.log(Level.ERROR, "the rollback failed", e);
+                report(false, false, Failures.message(e));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // The agent is exiting.
+            }
+        });
+        return new Api.RollbackState(running, succeeded, message);
+    }
+
+    private synchronized void report(boolean isRunning, boolean hasSucceeded, String text) {
+        LOG.log(Level.INFO, "rollback: {0}", text);
+        running = isRunning;
+        succeeded = hasSucceeded;
+        message = text;
+        notifyAll();
+    }
+
+    private ActiveMaster requireServing() throws OperationException {
+        Optional<ActiveMaster> master = lifecycle.state.ifServing();
+        return RollbackRules.requireServing(
+                CoreClient.isServing(cluster.view().get()) ? master : Optional.empty(), cluster.isPaused());
+    }
+
+    private String run(Api.Rollback request, ActiveMaster master) throws IOException, InterruptedException {
+        Path work = store.runDirectory().resolve("rollback");
+        DiskData old;
+        try {
+            restore(request, master, master.position().version(), work);
+            report(true, false, "stopping mfsmaster and restoring the metadata; clients wait");
+            ReplicaLifecycle.PendingRollback pending = thread.call(STEP_TIMEOUT, () -> stop(master));
+            old = pending.stopped().get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            // Only now is it known which inode numbers and chunk IDs the restored metadata must reserve.
+            MetadataFile restored = restore(request, master, old.nextVersion(), work);
+            restored.writeVersion(pending.version());
+            thread.call(STEP_TIMEOUT, () -> install(restored, pending.stopped().resultNow()));
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("mfsmaster did not stop in time, so the metadata was not rolled back", e);
+        } finally {
+            thread.run("end the rollback", () -> {
+                lifecycle.rollback = Optional.empty();
+                cluster.events().selfChanged();
+            });
+        }
+        try {
+            FileTrees.delete(work); // After a failure, it contains the log of mfsmaster.
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not delete " + work + "; the rollback continues", e);
+        }
+        report(true, false, "loading the restored metadata");
+        return RollbackRules.conclude(
+                cluster.history().awaitServiceAfter(old.lineage().epoch(), LOAD_TIMEOUT), old.nextVersion());
+    }
+
+    /** @param endOfLog the version up to which the files must be readable */
+    private MetadataFile restore(Api.Rollback request, ActiveMaster master, long endOfLog, Path work)
+            throws IOException, InterruptedException {
+        Config config = cluster.members().config();
+        try (Closeable _ = new Archive(store.archiveDirectory()).lockShared()) {
+            Timeline timeline = RollbackRules.source(
+                    Catalogue.ofNode(config.local().dataPath()), request.epoch(), master.metadataId(), endOfLog);
+            return new Restorer(
+                            config.masterFiles(), line -> LOG.log(Level.INFO, "rollback: {0}", line), new Progress())
+                    .skipping(Set.copyOf(request.skipped()))
+                    .restoreInDataPath(timeline, _ -> request.version(), work);
+        } catch (IOException e) {
+            throw new IOException("the metadata was not rolled back: " + Failures.message(e), e);
+        }
+    }
+
+    private ReplicaLifecycle.PendingRollback stop(ActiveMaster master) throws IOException, OperationException {
+        if (!requireServing().equals(master)) {
+            throw RollbackRules.cancelled();
+        }
+        var pending = new ReplicaLifecycle.PendingRollback(
+                RollbackVersion.after(master.position().version()), new CompletableFuture<>());
+        lifecycle.rollback = Optional.of(pending);
+        master.master().kill();
+        return pending;
+    }
+
+    private Path install(MetadataFile restored, DiskData old) throws IOException {
+        if (lifecycle.rollback.isEmpty()) {
+            throw RollbackRules.cancelled();
+        }
+        Path directory = Files.createDirectory(store.nextReplicaDir());
+        Files.move(restored.path(), directory.resolve(ReplicaDir.CHECKPOINT_NAME));
+        DurableFile.fsyncDirectory(directory);
+        DurableFile.fsyncParent(directory);
+        DiskData data = DiskData.scan(directory, List.of(), old.lineage());
+        store.saveLineage(directory, old.lineage());
+        ReplicaState before = lifecycle.state;
+        lifecycle.state = new ReplicaState.OnDisk(data);
+        StandbySwap.release(before);
+        return directory;
+    }
+}

@@ -1,0 +1,76 @@
+package org.mfsha.agent.replication.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.agent.cluster.transport.Link;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.replica.KnownLeader;
+
+@Timeout(60)
+final class AckServiceTest {
+    private static final NodeId LEADER = new NodeId("m1");
+    private static final long EPOCH = 7;
+    private static final InetSocketAddress DISCARD = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9);
+
+    private final AckService service = new AckService(_ -> List.of(new Link(DISCARD, DISCARD)));
+    private final ByteArrayOutputStream reply = new ByteArrayOutputStream();
+    private final FutureTask<Boolean> subscription = new FutureTask<>(this::subscribe);
+
+    @AfterEach
+    void stopService() {
+        service.stop();
+    }
+
+    @Test
+    void rejectsSubscriptionIfNoLeaderIsFollowed() throws IOException {
+        assertThat(subscribe()).isFalse();
+    }
+
+    @Test
+    void acceptsSubscriptionOfFollowedLeaderUntilStopped() throws Exception {
+        service.follow(leaderOf(EPOCH));
+        Thread.ofPlatform().daemon().start(subscription);
+
+        await().until(() -> reply.size() > 0);
+        service.stop();
+        assertThat(subscription.get()).isTrue();
+    }
+
+    @Test
+    void rejectsSubscriptionIfAnotherEpochIsFollowed() throws Exception {
+        service.follow(leaderOf(EPOCH + 1));
+
+        assertThat(subscribe()).isFalse();
+    }
+
+    /** Blocks until the subscription ends, and returns whether it was accepted. */
+    private boolean subscribe() throws IOException {
+        var request = new ByteArrayOutputStream();
+        var out = new DataOutputStream(request);
+        out.writeUTF(LEADER.name());
+        out.writeLong(EPOCH);
+        out.write(new byte[2 * Long.BYTES]); // the key
+        service.handle(new ByteArrayInputStream(request.toByteArray()), reply);
+        return reply.size() > 0;
+    }
+
+    private static Optional<KnownLeader> leaderOf(long epoch) {
+        return Optional.of(new KnownLeader(
+                LEADER, new Lineage(List.of(new EpochRecord(epoch, LEADER, 1, EpochRecord.Reason.FIRST_START)))));
+    }
+}

@@ -1,0 +1,20 @@
+package org.mfsha.agent.replication.stream;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import org.mfsha.core.NodeId;
+
+/** Fuzzes another agent's reply to a request for changelog entries. It may cause only IOException. */
+public final class LogFetchFuzzer {
+    private LogFetchFuzzer() {}
+
+    public static void fuzzerTestOneInput(byte[] input) {
+        try {
+            new LogFetchClient((_, _, _) -> new ByteArrayInputStream(input))
+                    .fetch(new NodeId("m2"), 1)
+                    .isServingLogOf(1);
+        } catch (IOException _) {
+            // Invalid input.
+        }
+    }
+}

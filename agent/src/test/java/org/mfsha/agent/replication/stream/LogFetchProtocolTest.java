@@ -1,0 +1,253 @@
+package org.mfsha.agent.replication.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.codec.LineageCodec;
+import org.mfsha.agent.replication.state.AvailableLog;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogFile;
+
+/**
+ * Tests {@link LogFetchClient} and {@link LogFetchHandler}, the two sides of the log fetch protocol, over in-memory
+ * streams.
+ */
+final class LogFetchProtocolTest {
+    private static final NodeId PEER = new NodeId("peer");
+    private static final Lineage LINEAGE =
+            new Lineage(List.of(new EpochRecord(4, PEER, 10, EpochRecord.Reason.LEASE_LOST)));
+
+    @TempDir
+    private Path directory;
+
+    private ChangelogFile changelog;
+    private LogFetchHandler handler;
+
+    @BeforeEach
+    void setUp() throws IOException {
+        changelog = ChangelogFile.open(directory.resolve("journal"), 10);
+        for (long version = 10; version < 20; version++) {
+            changelog.append(new ChangelogEntry(version, "1|CREATE(1,\u00e4\u00ff,f," + version + ")"));
+        }
+        handler = new LogFetchHandler(() -> new AvailableLog(LINEAGE, true, List.of(changelog)));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        changelog.close();
+    }
+
+    @Test
+    void transfersEntriesByteForByteWithLineage() throws IOException {
+        LogFetchClient.LogFetchReply reply = clientOf(handler).fetch(PEER, 15);
+
+        assertThat(reply.lineage()).isEqualTo(LINEAGE);
+        assertThat(reply.lines()).isEqualTo(changelog.read(15, 1_000_000));
+    }
+
+    @Test
+    void replyIndicatesWhetherNodeServesInEpoch() throws IOException {
+        var standby = new LogFetchHandler(() -> new AvailableLog(LINEAGE, false, List.of(changelog)));
+
+        assertThat(clientOf(handler).fetch(PEER, 15).isServingIn(4)).isTrue();
+        assertThat(clientOf(handler).fetch(PEER, 15).isServingIn(5)).isFalse();
+        assertThat(clientOf(standby).fetch(PEER, 15).isServingIn(4)).isFalse();
+    }
+
+    @Test
+    void leaderServesLogOfOriginalEpochAfterEpochBump() throws IOException {
+        Lineage bumped =
+                LINEAGE.followedBy(new EpochRecord(5, PEER, EpochRecord.SAME_LOG, EpochRecord.Reason.EPOCH_BUMP));
+        clientOf(serving(bumped)).requireServingLogOf(PEER, 4);
+        clientOf(serving(bumped)).requireServingLogOf(PEER, 5);
+    }
+
+    @Test
+    void rejectsLeaderThatServesLogOfAnotherEpoch() {
+        Lineage later = LINEAGE.followedBy(new EpochRecord(5, PEER, 18, EpochRecord.Reason.LEASE_LOST));
+        assertThatThrownBy(() -> clientOf(serving(later)).requireServingLogOf(PEER, 4))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("is not currently serving in epoch 4");
+        assertThatThrownBy(() -> clientOf(serving(LINEAGE)).requireServingLogOf(PEER, 5))
+                .isInstanceOf(IOException.class);
+    }
+
+    private LogFetchHandler serving(Lineage lineage) {
+        return new LogFetchHandler(() -> new AvailableLog(lineage, true, List.of(changelog)));
+    }
+
+    @Test
+    void returnsNoEntriesForUnavailableVersion() throws IOException {
+        assertThat(clientOf(handler).fetch(PEER, 20).lines()).isEmpty();
+        assertThat(clientOf(handler).fetch(PEER, 9).lines()).isEmpty();
+    }
+
+    @Test
+    void transfersEntryOfMaximumLength() throws IOException {
+        changelog.append(new ChangelogEntry(20, "x".repeat(ChangelogEntry.MAX_TEXT_CHARS)));
+
+        assertThat(clientOf(handler).fetch(PEER, 20).lines()).hasSize(1);
+    }
+
+    @Test
+    void rejectsTruncatedRequest() {
+        assertThatThrownBy(() -> handler.handle(new ByteArrayInputStream(new byte[7]), new ByteArrayOutputStream()))
+                .isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void rejectsReplyTruncatedAtAnyOffset() throws IOException {
+        byte[] complete = encodedReplyFrom(15);
+        for (int length = 0; length < complete.length; length++) {
+            byte[] truncated = Arrays.copyOf(complete, length);
+            assertThatThrownBy(() -> clientReceiving(truncated).fetch(PEER, 15))
+                    .as("%d bytes", length)
+                    .isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void corruptedReplyThrowsOnlyIoException() throws IOException {
+        byte[] complete = encodedReplyFrom(10);
+        var random = new Random(1);
+        for (int round = 0; round < 3_000; round++) {
+            byte[] corrupted = complete.clone();
+            corrupted[random.nextInt(corrupted.length)] = (byte) random.nextInt();
+            try {
+                clientReceiving(corrupted).fetch(PEER, 10);
+            } catch (IOException _) {
+                // The only exception that callers expect.
+            }
+        }
+    }
+
+    @Test
+    void rejectsInvalidEntryCount() throws IOException {
+        assertRejected(malformedReply(Integer.MAX_VALUE), "invalid number of changelog entries");
+        assertRejected(malformedReply(-1), "invalid number of changelog entries");
+    }
+
+    @Test
+    void rejectsInvalidEntryLengthBeforeReadingEntry() throws IOException {
+        assertRejected(malformedReply(1, Integer.MAX_VALUE), "bytes");
+        assertRejected(malformedReply(1, 0), "bytes");
+        assertRejected(malformedReply(1, -5), "bytes");
+    }
+
+    @Test
+    void rejectsEntryWithoutTerminatingNewline() throws IOException {
+        byte[] line = "10: 1|LENGTH(5,100)".getBytes(StandardCharsets.US_ASCII);
+
+        assertRejected(replyWithLine(line), "without a terminating newline");
+    }
+
+    @Test
+    void rejectsEntryWithEmbeddedNewline() throws IOException {
+        assertRejected(
+                replyWithLine("10: 1|X()\n11: 1|Y()\n".getBytes(StandardCharsets.US_ASCII)), "contains a line break");
+    }
+
+    @Test
+    void rejectsInvalidLineage() throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        var out = new DataOutputStream(bytes);
+        out.writeByte(1);
+        out.writeLong(-1);
+        out.writeUTF("a");
+        out.writeLong(1);
+        out.writeByte(1);
+
+        assertRejected(bytes, "invalid lineage");
+    }
+
+    @Test
+    void closesReplyStreamOnSuccessAndFailure() throws IOException {
+        var closed = new AtomicInteger();
+        for (byte[] reply : List.of(encodedReplyFrom(10), new byte[3])) {
+            try {
+                new LogFetchClient((_, _, _) -> new FilterInputStream(new ByteArrayInputStream(reply)) {
+                            @Override
+                            public void close() throws IOException {
+                                closed.incrementAndGet();
+                                super.close();
+                            }
+                        })
+                        .fetch(PEER, 10);
+            } catch (IOException _) {
+                // The second reply is invalid.
+            }
+        }
+
+        assertThat(closed).hasValue(2);
+    }
+
+    private static void assertRejected(ByteArrayOutputStream reply, String message) {
+        assertThatThrownBy(() -> clientReceiving(reply.toByteArray()).fetch(PEER, 10))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(message);
+    }
+
+    private static ByteArrayOutputStream malformedReply(int... numbers) throws IOException {
+        var bytes = new ByteArrayOutputStream();
+        var out = new DataOutputStream(bytes);
+        LineageCodec.write(out, LINEAGE);
+        out.writeBoolean(true);
+        for (int number : numbers) {
+            out.writeInt(number);
+        }
+        return bytes;
+    }
+
+    private static ByteArrayOutputStream replyWithLine(byte[] line) throws IOException {
+        ByteArrayOutputStream bytes = malformedReply(1, line.length);
+        bytes.write(line);
+        return bytes;
+    }
+
+    private byte[] encodedReplyFrom(long version) throws IOException {
+        try (InputStream reply = handleRequest(handler, bytesOf(version))) {
+            return reply.readAllBytes();
+        }
+    }
+
+    private static byte[] bytesOf(long version) {
+        return java.nio.ByteBuffer.allocate(Long.BYTES).putLong(version).array();
+    }
+
+    private static LogFetchClient clientOf(LogFetchHandler handler) {
+        return new LogFetchClient((node, name, body) -> {
+            assertThat(node).isEqualTo(PEER);
+            assertThat(name).isEqualTo(LogFetchHandler.REQUEST);
+            return handleRequest(handler, body);
+        });
+    }
+
+    private static LogFetchClient clientReceiving(byte[] reply) {
+        return new LogFetchClient((_, _, _) -> new ByteArrayInputStream(reply));
+    }
+
+    private static InputStream handleRequest(LogFetchHandler handler, byte[] body) throws IOException {
+        var response = new ByteArrayOutputStream();
+        handler.handle(new ByteArrayInputStream(body), response);
+        return new ByteArrayInputStream(response.toByteArray());
+    }
+}

@@ -1,0 +1,242 @@
+package org.mfsha.moosefs.takeover.clients;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.moosefs.wire.MooseConstants;
+
+/** The activity of the previous master's clients at the takeover, as far as the changelog shows it. Immutable. */
+public final class InheritedState {
+    /**
+     * The longest time for which a client may write to a chunk after the entry that locked it. One second is added
+     * because timestamps have whole seconds.
+     */
+    public static final long MAX_WRITE_SECONDS = MooseConstants.MAX_WRITE_TIME.toSeconds() + 1;
+
+    /**
+     * A chunk that is still locked for a write in the new master.
+     *
+     * @param inode the file; 0 if it is not known for certain
+     * @param index the chunk's position in the file, counted from 0
+     * @param shared whether the chunk may belong to a snapshot as well, or no longer to this file
+     * @param empty whether this write created the chunk without data, and no chunkserver has confirmed it
+     * @param previousLength the length in bytes to which the preceding write to the chunk extended the file; 0 if it
+     *     did not, or is unknown
+     * @param writerTimeout from the takeover until the writer has certainly stopped
+     * @param lockTimeout from the takeover until the lock expires by itself
+     * @param grantedSeconds the timestamp of the entry that locked the chunk
+     */
+    public record OpenWrite(
+            long chunkId,
+            long inode,
+            long index,
+            boolean shared,
+            boolean empty,
+            long previousLength,
+            Duration writerTimeout,
+            Duration lockTimeout,
+            long grantedSeconds) {
+        /** Returns whether inode and index are known. */
+        public boolean isLocated() {
+            return inode != 0;
+        }
+    }
+
+    /**
+     * A file that a session created and opened with one request.
+     *
+     * @param parent the directory's inode as the session addresses it: 1 for the directory that it has mounted
+     * @param name the bytes of the file name as ISO 8859-1 characters
+     */
+    public record Creation(long session, long parent, String name) {}
+
+    /**
+     * A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of
+     * date.
+     */
+    public record RecentWrite(long chunkId, long inode, long index) {
+        /**
+         * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation
+         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the
+         * length itself would hide what the truncating mount has buffered since.
+         */
+        public static RecentWrite ofTruncation(long inode, long length) {
+            return new RecentWrite(0, inode, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));
+        }
+    }
+
+    /** Tests whether a session may have a file open. Its results must not change. */
+    public interface OpenFiles {
+        /** Returns whether the session may have the inode open. Runs in constant time. */
+        boolean isOpen(long session, long inode);
+
+        /** Returns those of the given sessions that may have the inode open. */
+        default Stream<Long> openers(long inode, Set<Long> among) {
+            return among.stream().filter(session -> isOpen(session, inode));
+        }
+
+        /** Returns those of the given inodes that the session may have open. */
+        default Stream<Long> filesOf(long session, Set<Long> among) {
+            return among.stream().filter(inode -> isOpen(session, inode));
+        }
+    }
+
+    private final List<OpenWrite> writes;
+    private final List<RecentWrite> recentWrites;
+    private final Set<Long> sessions;
+    private final Set<Long> readers;
+    private final Set<Long> readOnlySessions;
+    private final long newestSession;
+    private final Map<Long, Long> absentAfter;
+    private final OpenFiles openFiles;
+    private final Map<Creation, Long> creations;
+    private final RecentChanges changes;
+    private final Map<Long, Duration> sleepingWrites;
+
+    /**
+     * Copies the collections.
+     *
+     * @param writes oldest first
+     * @param recentWrites oldest first, including the unfinished ones
+     * @param sessions the sessions that may have files open
+     * @param creations the inodes of the most recent creations
+     */
+    public InheritedState(
+            List<OpenWrite> writes,
+            List<RecentWrite> recentWrites,
+            Set<Long> sessions,
+            OpenFiles openFiles,
+            Map<Creation, Long> creations,
+            RecentChanges changes,
+            Map<Long, Duration> sleepingWrites) {
+        this.sleepingWrites = Map.copyOf(sleepingWrites);
+        this.changes = changes;
+        this.writes = List.copyOf(writes);
+        this.sessions = Set.copyOf(sessions);
+        this.readers = this.sessions;
+        this.readOnlySessions = Set.of();
+        this.newestSession = Long.MAX_VALUE;
+        this.absentAfter = Map.of();
+        this.recentWrites = List.copyOf(recentWrites);
+        this.openFiles = openFiles;
+        this.creations = Map.copyOf(creations);
+    }
+
+    private InheritedState(InheritedState state, Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
+        this.sleepingWrites = state.sleepingWrites;
+        this.changes = state.changes;
+        this.writes = state.writes;
+        this.sessions = state.readers.stream()
+                .filter(session -> !readOnly.contains(session))
+                .collect(Collectors.toUnmodifiableSet());
+        this.readers = state.readers;
+        this.readOnlySessions = Set.copyOf(readOnly);
+        this.newestSession = newestSession;
+        this.absentAfter = Map.copyOf(absentAfter);
+        this.recentWrites = state.recentWrites;
+        this.openFiles = state.openFiles;
+        this.creations = state.creations;
+    }
+
+    /**
+     * Returns a copy with more facts about the sessions.
+     *
+     * @param readOnly the read-only sessions, which cannot own a chunk lock or have buffered data
+     * @param newestSession the highest id of all existing sessions; {@link Long#MAX_VALUE} if it is unknown
+     * @param absentAfter for each disconnected session, the timestamp after which it has caused no entry
+     */
+    public InheritedState withSessionDetails(Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
+        return new InheritedState(this, readOnly, newestSession, absentAfter);
+    }
+
+    /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */
+    public boolean isNewSession(long session) {
+        return session > newestSession;
+    }
+
+    /** Returns the sessions whose export is known to be read-only, with or without open files. */
+    public Set<Long> readOnlySessions() {
+        return readOnlySessions;
+    }
+
+    /** Returns all sessions that may have files open. Unlike {@link #sessions}, this includes the read-only ones. */
+    public Set<Long> readers() {
+        return readers;
+    }
+
+    /** Returns the sessions that may have cached this file. They include the read-only ones. */
+    public Stream<Long> readersOf(long inode) {
+        return openFiles.openers(inode, readers);
+    }
+
+    /** Returns those of the given files that the session may have cached. */
+    public Stream<Long> cachedBy(long session, Set<Long> inodes) {
+        return readers.contains(session) ? openFiles.filesOf(session, inodes) : Stream.empty();
+    }
+
+    /** Returns whether the session is one of {@link #readersOf} the file. */
+    public boolean mayCache(long session, long inode) {
+        return readers.contains(session) && openFiles.isOpen(session, inode);
+    }
+
+    /** Returns, by inode, for how long after the takeover a client may sleep before it retries a failed append. */
+    public Map<Long, Duration> sleepingWrites() {
+        return sleepingWrites;
+    }
+
+    /** Returns the previous master's last changes that would do harm if a client's resent request repeated them. */
+    public RecentChanges changes() {
+        return changes;
+    }
+
+    /** Returns the unfinished writes, oldest first. */
+    public List<OpenWrite> writes() {
+        return writes;
+    }
+
+    /** Returns the writable sessions that may have files open, except those disconnected for an hour. */
+    public Set<Long> sessions() {
+        return sessions;
+    }
+
+    /**
+     * Returns the writable sessions that may have this file open. A mount reports a file as open for some minutes
+     * after closing it.
+     */
+    public Stream<Long> openers(long inode) {
+        return openFiles.openers(inode, sessions);
+    }
+
+    /** Returns whether the session is one of the file's {@link #openers}. */
+    public boolean isOpen(long session, long inode) {
+        return sessions.contains(session) && openFiles.isOpen(session, inode);
+    }
+
+    /** Returns the sessions that may hold the lock of this write. */
+    public Stream<Long> possibleOwners(OpenWrite write) {
+        if (!write.isLocated()) {
+            return sessions.stream();
+        }
+        return openers(write.inode())
+                .filter(session -> write.grantedSeconds() <= absentAfter.getOrDefault(session, Long.MAX_VALUE));
+    }
+
+    /** Returns the chunks that were written in the last few seconds or are still being written, oldest first. */
+    public List<RecentWrite> recentWrites() {
+        return recentWrites;
+    }
+
+    /**
+     * Returns the inode of the last file that the session created under this name shortly before the takeover; see
+     * {@link Creation}.
+     */
+    public OptionalLong created(long session, long parent, byte[] name) {
+        Long inode = creations.get(new Creation(session, parent, new String(name, StandardCharsets.ISO_8859_1)));
+        return inode == null ? OptionalLong.empty() : OptionalLong.of(inode);
+    }
+}

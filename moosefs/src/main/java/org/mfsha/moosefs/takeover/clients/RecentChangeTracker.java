@@ -1,0 +1,201 @@
+package org.mfsha.moosefs.takeover.clients;
+
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
+import org.mfsha.moosefs.takeover.tracking.EscapedName;
+import org.mfsha.moosefs.takeover.tracking.Tracker;
+
+/**
+ * Derives {@link RecentChanges} from the changelog (filesystem.c, 3.0.117 and 4.59.2). Not thread-safe.
+ *
+ * <p>The age of a change counts only the time in which a master was serving. Outages are left out, because a client may
+ * be unable to resend its request until after a second takeover. An unrecognized entry may have exchanged or created
+ * any name.
+ */
+public final class RecentChangeTracker implements Tracker {
+    /**
+     * How long a change counts as recent. A mount that gets no reply reconnects within 15 s, and resends within another
+     * 10 s (mastercomm.c, fs_receive_thread and fs_sendandreceive).
+     */
+    static final long WINDOW_SECONDS = 30;
+
+    /**
+     * The maximum number of tracked operations, and of tracked removals. It far exceeds the number of unanswered
+     * requests, because each thread of a mount has at most one.
+     */
+    static final int CAPACITY = 4_096;
+
+    /**
+     * The interval between two entries adds at most this much to the age of a change, because a longer interval may be
+     * an outage.
+     */
+    private static final long MAX_INTERVAL_SECONDS = 2;
+
+    private static final long RENAME_EXCHANGE = 1;
+
+    private static final long FORCE_REMOVAL = 4;
+
+    private record Execution(long servedSeconds, long timestampSeconds) {}
+
+    private record Removal(long servedSeconds, long version, OptionalLong creator) {}
+
+    private record Recreation(Name name, long inode, Removal removal) {}
+
+    /**
+     * The last execution of each recent exchange or {@code mfsappendchunks}. This map and {@link #removals} are ordered
+     * from the oldest to the newest.
+     */
+    private final LinkedHashMap<Operation, Execution> operations = new LinkedHashMap<>();
+
+    private final LinkedHashMap<Name, Removal> removals = new LinkedHashMap<>();
+
+    /**
+     * Present if the last entry created a file under a name that was recently removed. If the next entry opens that
+     * file, it shows which session created it ({@link RecentCreations}).
+     */
+    private Optional<Recreation> recreation = Optional.empty();
+
+    private final ReceivedReplies replies = new ReceivedReplies();
+    private long lastSeconds;
+    private long servedSeconds;
+
+    /**
+     * The last value of {@link #servedSeconds} at which this tracker may have missed an operation. It starts at the
+     * time of the checkpoint, because earlier operations are unknown.
+     */
+    private long missedAt;
+
+    @Override
+    public void accept(ParsedEntry entry) throws MetadataException {
+        if (lastSeconds != 0) {
+            servedSeconds += Math.clamp(entry.timestampSeconds() - lastSeconds, 0, MAX_INTERVAL_SECONDS);
+        }
+        lastSeconds = Math.max(lastSeconds, entry.timestampSeconds());
+        replies.accept(entry);
+        Optional<Recreation> previous = recreation;
+        recreation = Optional.empty();
+        switch (entry.operation().onFiles()) {
+            case APPEND -> executed(new Append(entry.number(0), entry.number(1)));
+            case MOVE -> moved(entry);
+            case UNLINK -> removed(name(entry, 0), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
+            case SYMLINK -> removals.remove(name(entry, 0));
+            case LINK -> removals.remove(name(entry, 1));
+            case CREATE -> created(name(entry, 0), entry.numericResult());
+            case SNAPSHOT -> {
+                if (entry.number(0) != 0) {
+                    removals.clear(); // A snapshot can create any name in existing directories.
+                } else if ((entry.number(3) & FORCE_REMOVAL) == 0) {
+                    // This is mfsrmsnapshot without -f. With -f, the name may still exist afterwards.
+                    removed(name(entry, 1), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
+                }
+            }
+            // A file that is restored also gets the directories of its path, which may have any names.
+            case RESTORE -> removals.clear();
+            case NONE, FREE_INODES -> {}
+        }
+        if (entry.operation().onOpenFiles() == OnOpenFiles.OPEN
+                && previous.isPresent()
+                && previous.get().inode() == entry.number(1)) {
+            var creator = OptionalLong.of(entry.number(0));
+            Removal removal = previous.get().removal();
+            removed(previous.get().name(), new Removal(removal.servedSeconds(), removal.version(), creator));
+        }
+    }
+
+    @Override
+    public void acceptUnknown(ChangelogEntry entry) {
+        recreation = Optional.empty();
+        removals.clear();
+        missedAt = servedSeconds;
+    }
+
+    private void moved(ParsedEntry entry) throws MetadataException {
+        Name source = name(entry, 0);
+        Name target = name(entry, 2);
+        if (entry.arguments().size() > 4 && entry.number(4) == RENAME_EXCHANGE) {
+            executed(new Exchange(source, target));
+        } else {
+            removed(source, new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
+            removals.remove(target);
+        }
+    }
+
+    private void executed(Operation operation) {
+        operations.putLast(operation, new Execution(servedSeconds, lastSeconds));
+        if (operations.size() > CAPACITY) {
+            missedAt = Math.max(missedAt, operations.pollFirstEntry().getValue().servedSeconds());
+        }
+    }
+
+    private void removed(Name name, Removal removal) {
+        removals.putLast(name, removal);
+        if (removals.size() > CAPACITY) {
+            removals.pollFirstEntry();
+        }
+    }
+
+    private void created(Name name, long inode) {
+        recreation = Optional.ofNullable(removals.remove(name)).map(removal -> new Recreation(name, inode, removal));
+    }
+
+    /** Returns the directory at an argument index, with the name that follows it. */
+    private static Name name(ParsedEntry entry, int index) throws MetadataException {
+        if (index + 1 >= entry.arguments().size()) {
+            throw new MetadataException("changelog entry " + entry.version() + " lacks a file name");
+        }
+        String name = entry.arguments().get(index + 1);
+        return new Name(
+                entry.number(index),
+                name.contains("%") ? new String(EscapedName.unescape(name), StandardCharsets.ISO_8859_1) : name);
+    }
+
+    public RecentChanges changes(SessionTracker sessions) {
+        operations.values().removeIf(execution -> !isRecent(execution.servedSeconds()));
+        Set<Long> senders = operations.isEmpty()
+                ? Set.of()
+                : connectedSince(operations.firstEntry().getValue().timestampSeconds(), sessions);
+        Map<Name, OptionalLong> removed = new HashMap<>();
+        Map<Name, Long> versions = new HashMap<>();
+        removals.forEach((name, removal) -> {
+            if (isRecent(removal.servedSeconds())) {
+                removed.put(name, removal.creator());
+                versions.put(name, removal.version());
+            }
+        });
+        BiPredicate<Long, Long> received = replies.snapshot();
+        return new RecentChanges(
+                operations.keySet(),
+                !isRecent(missedAt) && sessions.isComplete(),
+                senders,
+                removed,
+                (session, name) -> versions.containsKey(name) && received.test(session, versions.get(name)),
+                sessions.roots());
+    }
+
+    private Set<Long> connectedSince(long seconds, SessionTracker sessions) {
+        Set<Long> readOnly = sessions.readOnly();
+        return sessions.existing().stream()
+                .filter(id -> !readOnly.contains(id))
+                .filter(id -> sessions.disconnectedSince(id, lastSeconds).orElse(seconds) >= seconds)
+                .collect(Collectors.toSet());
+    }
+
+    private boolean isRecent(long at) {
+        return servedSeconds - at <= WINDOW_SECONDS;
+    }
+}

@@ -1,0 +1,5 @@
+/**
+ * Tracks chunk locks, and the commands that the previous master has logged but may not have sent to the chunkservers.
+ * {@code ChunkOperationCheck} decides which of these operations a takeover undoes.
+ */
+package org.mfsha.moosefs.takeover.commands;
