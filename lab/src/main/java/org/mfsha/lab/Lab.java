@@ -474,7 +474,9 @@ public final class Lab implements AutoCloseable {
         awaitChunkserverDisks(chunkservers().size(), timeout);
     }
 
-    void awaitChunkserverDisks(int count, Duration timeout) throws IOException, InterruptedException, TimeoutException {
+    /** Waits until this many chunkservers have reported their space. Until then, new chunks get too few copies. */
+    public void awaitChunkserverDisks(int count, Duration timeout)
+            throws IOException, InterruptedException, TimeoutException {
         var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
         Host origin = hosts(HostKind.CLIENT).stream().findFirst().orElse(hosts().getLast());
         Await.until(count + " chunkservers to report their disks", timeout, () -> {

@@ -50,10 +50,16 @@ final class HostProfileLabTest {
                             prepared.lab().host("cs3").etc("mfshdd.cfg"),
                             "*" + prepared.lab().host("cs3").var("hdd") + "\n");
                 });
-                var workload = new ClientWorkload(cluster)) {
+                var workload = startWorkload(cluster)) {
             takeOver(cluster, workload, true);
             takeOver(cluster, workload, false);
         }
+    }
+
+    /** MooseFS does not replicate a chunk that is being written, so one that starts with one copy stays endangered. */
+    private static ClientWorkload startWorkload(Cluster cluster) throws Exception {
+        cluster.lab().awaitChunkserverDisks(3, Cluster.TIMEOUT);
+        return new ClientWorkload(cluster);
     }
 
     private static void takeOver(Cluster cluster, ClientWorkload workload, boolean planned) throws Exception {
