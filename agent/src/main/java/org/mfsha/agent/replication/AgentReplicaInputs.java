@@ -68,7 +68,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
     @Override
     public boolean isStandbyOutdated() {
         return !cluster.isPaused()
-                && lifecycle.state.ifHot().filter(this::isOld).isPresent();
+                && lifecycle.state().ifHot().filter(this::isOld).isPresent();
     }
 
     private boolean isOld(Standby standby) {
@@ -85,7 +85,11 @@ final class AgentReplicaInputs implements ReplicaInputs {
     public boolean standbyNeedsRestart() {
         boolean tooOld = builder.runningTooOldReason(lifecycle).isPresent();
         return (tooOld && builder.versions(lifecycle).isReplaced())
-                || lifecycle.state.ifHot().filter(this::isBlockedUntilReplaced).isPresent();
+                || lifecycle
+                        .state()
+                        .ifHot()
+                        .filter(this::isBlockedUntilReplaced)
+                        .isPresent();
     }
 
     /**
@@ -101,12 +105,12 @@ final class AgentReplicaInputs implements ReplicaInputs {
 
     @Override
     public boolean isFromUnmanagedMaster() {
-        return lifecycle.state.ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
+        return lifecycle.state().ifHot().flatMap(unmanagedMaster::sourceOf).isPresent();
     }
 
     @Override
     public boolean hasUnfollowedUnmanagedMaster() {
-        return unmanagedMaster.isRunningButNotSourceOf(lifecycle.state.ifHot());
+        return unmanagedMaster.isRunningButNotSourceOf(lifecycle.state().ifHot());
     }
 
     @Override

@@ -59,7 +59,7 @@ public final class Replicator {
 
     /** Starts a stream with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
     void start(FailureListener onFailure) throws IOException {
-        var log = new CurrentLog(lifecycle.state.ifFollowing().orElseThrow());
+        var log = new CurrentLog(lifecycle.state().ifFollowing().orElseThrow());
         var listener = new ReplicationStream.Listener() {
             @Override
             public void onAdvanced() {
@@ -71,11 +71,11 @@ public final class Replicator {
                 onFailure.onFailed(() -> currentLog.equals(Optional.of(log)), reason, diverged);
             }
         };
-        ackService.follow(lifecycle.followedLeader.map(FollowedLeader::leader));
+        ackService.follow(lifecycle.followedLeader().map(FollowedLeader::leader));
         stream = Optional.of(
-                lifecycle.followedLeader.isPresent()
+                lifecycle.followedLeader().isPresent()
                         ? ReplicationStream.start(
-                                lifecycle.followedLeader.get(),
+                                lifecycle.followedLeader().get(),
                                 cluster.peers()::leaderPosition,
                                 log,
                                 ackService.ackSender(),
@@ -83,7 +83,7 @@ public final class Replicator {
                                 listener)
                         : ReplicationStream.startFromUnmanagedMaster(
                                 lifecycle
-                                        .state
+                                        .state()
                                         .ifHot()
                                         .flatMap(unmanagedMaster::sourceOf)
                                         .orElseThrow(),
@@ -105,9 +105,9 @@ public final class Replicator {
      */
     boolean isReplicating() {
         return stream.filter(ReplicationStream::isAlive)
-                .filter(open -> lifecycle.followedLeader.isEmpty()
+                .filter(open -> lifecycle.followedLeader().isEmpty()
                         || open.master()
-                                .equals(lifecycle.followedLeader.get().route().master()))
+                                .equals(lifecycle.followedLeader().get().route().master()))
                 .isPresent();
     }
 

@@ -150,7 +150,7 @@ public final class StandbyController {
         LOG.log(Level.INFO, "{0} is the leader in epoch {1}", leader, String.valueOf(lineage.epoch()));
         abandonFetch();
         thread.run("follow " + leader, () -> {
-            lifecycle.followedLeader = Optional.of(replicator.locate(new KnownLeader(leader, lineage)));
+            lifecycle.follow(Optional.of(replicator.locate(new KnownLeader(leader, lineage))));
             Optional<MasterProcess> unmanaged = unmanagedMaster.disableAdoption();
             if (unmanaged.isPresent()) {
                 LOG.log(
@@ -161,10 +161,10 @@ public final class StandbyController {
                         unmanaged.get().directory());
                 launcher.removeStaleVirtualIp();
             }
-            lifecycle.rollback = Optional.empty();
+            lifecycle.setRollback(Optional.empty());
             readiness.onNewLeader();
             store.rejectedEntries().clear();
-            reconcileUntilServing(lifecycle.followedLeader.orElseThrow().leader(), LEADER_POLLS);
+            reconcileUntilServing(lifecycle.followedLeader().orElseThrow().leader(), LEADER_POLLS);
         });
     }
 
@@ -199,7 +199,7 @@ public final class StandbyController {
             Event result;
             try {
                 Standby standby = lifecycle
-                        .state
+                        .state()
                         .ifHot()
                         .orElseThrow(() -> new IOException("this node no longer has a hot standby"));
                 new TailFetch(logFetchClient, from, upTo).applyTo(standby, () -> generation == fetchGeneration.get());
@@ -224,12 +224,12 @@ public final class StandbyController {
     }
 
     private void executeSteps() throws IOException {
-        boolean more = lifecycle.rollback.isEmpty() && !closed;
+        boolean more = !lifecycle.isRollingBack() && !closed;
         while (more) {
             more = switch (nextStep()) {
                 case Step.NoChange _ -> false;
                 case Step.Wait(String reason) -> {
-                    lifecycle.notReadyReason = reason;
+                    lifecycle.explain(reason);
                     yield false;
                 }
                 case Step.BuildReplica build -> {
@@ -281,11 +281,11 @@ public final class StandbyController {
 
     private Step nextStep() {
         return coordinator.next(
-                localData(), lifecycle.followedLeader.map(FollowedLeader::leader), inputs, BootClock.nanos());
+                localData(), lifecycle.followedLeader().map(FollowedLeader::leader), inputs, BootClock.nanos());
     }
 
     private LocalData localData() {
-        return switch (lifecycle.state) {
+        return switch (lifecycle.state()) {
             case ReplicaState.NoData _ -> new LocalData.None();
             case ReplicaState.OnDisk(DiskData data) -> data.toLocalData();
             case ReplicaState.Receiving(ReceivedLog log) -> log.toLocalData(replicator.isReplicating());
@@ -298,29 +298,29 @@ public final class StandbyController {
     /** Stops replicating, and stops the standby if there is one. The files stay in use. */
     private void stopFollowing(String reason) throws IOException {
         replicator.stop();
-        lifecycle.notReadyReason = "rebuilding the replica: " + reason;
-        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)) {
+        lifecycle.explain("rebuilding the replica: " + reason);
+        if (lifecycle.state() instanceof ReplicaState.Hot(Standby standby)) {
             LOG.log(
                     Level.WARNING,
                     "stopping the standby on replica {0}: {1}",
                     standby.replica().directory(),
                     reason);
             standby.stop();
-            lifecycle.state = new ReplicaState.OnDisk(DiskData.of(standby));
-        } else if (lifecycle.state instanceof ReplicaState.Receiving(ReceivedLog log)) {
+            lifecycle.unload(DiskData.of(standby));
+        } else if (lifecycle.state() instanceof ReplicaState.Receiving(ReceivedLog log)) {
             LOG.log(Level.WARNING, "no longer storing entries in replica {0}: {1}", log.directory(), reason);
-            lifecycle.state = new ReplicaState.OnDisk(log.snapshot());
+            lifecycle.unload(log.snapshot());
         }
     }
 
     /** Rebuilds the standby without the given entries, which stay in the replaced files. */
     public void truncate(Step.Lost lost) throws IOException {
-        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
+        if (lifecycle.state() instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().checkpointVersion() <= lost.fromVersion()) {
             String reason = "`mfsha failover` discards the diverged entries from version " + lost.fromVersion();
             stopFollowing(reason);
             DiskData data = DiskData.of(standby);
-            lifecycle.state = new ReplicaState.OnDisk(data.truncatedAt(lost.fromVersion(), data.lineage()));
+            lifecycle.replaceFiles(data.truncatedAt(lost.fromVersion(), data.lineage()));
             epochUndo.add(data.directory(), new QuarantineMarker(lost.fromVersion(), reason), data.lineage());
             data.close();
             sources.tryReportLostChanges(data, lost);
@@ -334,15 +334,15 @@ public final class StandbyController {
      */
     void quarantine(String label, String reason) throws IOException {
         replicator.stop();
-        ReplicaState before = lifecycle.state;
+        ReplicaState before = lifecycle.state();
         Path directory = before.ifUnloaded()
                 .map(DiskData::directory)
                 .orElseGet(() -> before.ifHot().orElseThrow().replica().directory());
         if (before.ifHot().isEmpty()) {
             buildExecutor.invalidate(); // A running build may be loading a copy of these files.
         }
-        lifecycle.state = new ReplicaState.NoData();
-        lifecycle.notReadyReason = "rebuilding the replica: " + reason;
+        lifecycle.discard();
+        lifecycle.explain("rebuilding the replica: " + reason);
         try { // The marker invalidates the replica even if the agent exits before the directory is moved.
             new QuarantineMarker(0, reason).write(directory);
         } catch (IOException e) {
@@ -370,16 +370,16 @@ public final class StandbyController {
     private void startBuild(Step.BuildReplica step) {
         Optional<String> reason = builder.versions(lifecycle).installedTooOldReason();
         if (reason.isPresent()) {
-            lifecycle.notReadyReason =
-                    reason.get(); // mfsmaster would exit every time it tried to load the leader's checkpoint.
+            // mfsmaster would exit every time it tried to load the leader's checkpoint.
+            lifecycle.explain(reason.get());
         } else {
-            Optional<DiskData> data = lifecycle.state.ifUnloaded();
-            ReplicaSources.BuildRequest request = sources.buildRequest(step, data, lifecycle.followedLeader);
-            String description = lifecycle.state.ifHot().isPresent()
+            Optional<DiskData> data = lifecycle.state().ifUnloaded();
+            ReplicaSources.BuildRequest request = sources.buildRequest(step, data, lifecycle.followedLeader());
+            String description = lifecycle.state().ifHot().isPresent()
                     ? request.description() + " to replace the current replica"
                     : request.description();
             if (buildExecutor.tryStart(description, request.build())) {
-                lifecycle.notReadyReason = "building a replica " + description;
+                lifecycle.explain("building a replica " + description);
                 reportedLoss = step.lost();
                 buildSource = step.source();
             }
@@ -401,12 +401,12 @@ public final class StandbyController {
     }
 
     private void onBuildSucceeded(long buildId, Standby standby) throws IOException, InterruptedException {
-        if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(lifecycle.state, standby)) {
+        if (!buildExecutor.finish(buildId, true) || closed || !StandbySwap.mayReplace(lifecycle.state(), standby)) {
             StandbySwap.discard(standby, store, "it is no longer needed");
             reconcile();
             return;
         }
-        ReplicaState before = lifecycle.state;
+        ReplicaState before = lifecycle.state();
         if (!commit(standby)) {
             buildExecutor.backOff();
             coordinator.onBuildFailed(buildSource);
@@ -419,7 +419,7 @@ public final class StandbyController {
         coordinator.onReplicaBuilt();
         stepDown.onLoaded(standby.loadTime());
         store.rejectedEntries().clear();
-        lifecycle.notReadyReason = "";
+        lifecycle.explain("");
         LOG.log(
                 Level.INFO,
                 "hot standby is loaded at log position {0}, replica {1}",
@@ -447,14 +447,14 @@ public final class StandbyController {
 
     /** Completes a new replica, and returns whether it has replaced the current data. Replication continues in it. */
     private boolean commit(Standby standby) {
-        if (lifecycle.state.ifFollowing().isPresent() && !StandbySwap.copyBacklog(lifecycle.state, standby)) {
+        if (lifecycle.state().ifFollowing().isPresent() && !StandbySwap.copyBacklog(lifecycle.state(), standby)) {
             return false;
         }
         return replicator.replaceLog(standby, () -> {
             boolean complete = StandbySwap.commit(
-                    lifecycle.state, standby, lifecycle.followedLeader.map(FollowedLeader::leader), inputs);
+                    lifecycle.state(), standby, lifecycle.followedLeader().map(FollowedLeader::leader), inputs);
             if (complete) {
-                lifecycle.state = new ReplicaState.Hot(standby);
+                lifecycle.onLoaded(standby);
             }
             return complete;
         });
@@ -466,8 +466,9 @@ public final class StandbyController {
      */
     private Optional<Step.Lost> lostChanges(ReplicaState state) {
         return state instanceof ReplicaState.OnDisk(DiskData data)
-                ? lifecycle.followedLeader.flatMap(
-                        leader -> ReplicaCoordinator.lostEntries(data.toLocalData(), leader.leader(), inputs))
+                ? lifecycle
+                        .followedLeader()
+                        .flatMap(leader -> ReplicaCoordinator.lostEntries(data.toLocalData(), leader.leader(), inputs))
                 : Optional.empty();
     }
 
@@ -483,7 +484,7 @@ public final class StandbyController {
                     distrustLocalFiles(reason);
                 }
             }
-            lifecycle.notReadyReason = "could not build a replica " + description + " (" + reason + "); retrying";
+            lifecycle.explain("could not build a replica " + description + " (" + reason + "); retrying");
             events.selfChanged();
         } else {
             reconcile();
@@ -495,14 +496,14 @@ public final class StandbyController {
      * Otherwise other nodes would wait for entries that this node cannot provide.
      */
     private void distrustLocalFiles(String reason) throws IOException {
-        if (lifecycle.state instanceof ReplicaState.Receiving) {
+        if (lifecycle.state() instanceof ReplicaState.Receiving) {
             stopFollowing(reason);
         }
-        if (!(lifecycle.state instanceof ReplicaState.OnDisk(DiskData data))) {
+        if (!(lifecycle.state() instanceof ReplicaState.OnDisk(DiskData data))) {
             return;
         }
         try {
-            lifecycle.state = new ReplicaState.OnDisk(data.rescan());
+            lifecycle.replaceFiles(data.rescan());
             data.close();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not scan replica {0}: {1}", data.directory(), e.getMessage());
@@ -515,7 +516,7 @@ public final class StandbyController {
      * on the hour.
      */
     public void onStandbyFailed(ReplicaLog log, String reason, boolean filesFailed) throws IOException {
-        if (lifecycle.state.ifFollowing().equals(Optional.of(log)) && !closed) {
+        if (lifecycle.state().ifFollowing().equals(Optional.of(log)) && !closed) {
             if (log instanceof Standby standby) {
                 recordRejectedEntry(standby);
             }
@@ -540,7 +541,7 @@ public final class StandbyController {
 
     /** Moves all replica directories except the current one to the quarantine. Metadata is never deleted here. */
     private void quarantineOtherReplicas(Standby current) throws IOException {
-        if (!lifecycle.state.ifHot().equals(Optional.of(current))) {
+        if (!lifecycle.state().ifHot().equals(Optional.of(current))) {
             return; // The standby has already been stopped, so the other replicas may still be needed.
         }
         epochUndo.writePending(); // Write pending markers first, so that they move with their directories.
@@ -556,32 +557,32 @@ public final class StandbyController {
     public void check() throws IOException {
         epochUndo.writePending();
         Optional<KnownLeader> leader = lifecycle
-                .followedLeader
+                .followedLeader()
                 .map(FollowedLeader::leader)
                 .filter(known -> config.get().cluster().node(known.id().name()).isPresent());
         if (leader.isPresent()) {
-            lifecycle.followedLeader = Optional.of(replicator.locate(leader.get()));
+            lifecycle.follow(Optional.of(replicator.locate(leader.get())));
         }
         int skipped = store.rejectedEntries().skippedCount();
         if (skipped != skippedEntries) {
             skippedEntries = skipped;
             coordinator.onEntrySkipped();
         }
-        ReplicaState before = lifecycle.state;
+        ReplicaState before = lifecycle.state();
         executeSteps();
         fsyncInBackground();
-        Optional<ReplicaLog> log = lifecycle.state.ifFollowing();
+        Optional<ReplicaLog> log = lifecycle.state().ifFollowing();
         boolean readinessChanged = log.isPresent() && readiness.check(log.get());
-        if (lifecycle.state.ifServing().isPresent() || readiness.isCaughtUp()) {
-            lifecycle.coldStart.onRecovered();
+        if (lifecycle.state().ifServing().isPresent() || readiness.isCaughtUp()) {
+            lifecycle.coldStart().onRecovered();
         }
-        if (readinessChanged || !lifecycle.state.equals(before)) {
+        if (readinessChanged || !lifecycle.state().equals(before)) {
             events.selfChanged();
         }
     }
 
     private void fsyncInBackground() {
-        switch (lifecycle.state) {
+        switch (lifecycle.state()) {
             case ReplicaState.Hot(Standby standby) -> fsyncInBackground(standby, standby.changelog());
             case ReplicaState.Receiving(ReceivedLog log) -> fsyncInBackground(log, log.changelog());
             case ReplicaState.Serving(ActiveMaster activeMaster) ->
@@ -606,7 +607,7 @@ public final class StandbyController {
      * as a source of changelog entries.
      */
     public void markCorrupt(Path replicaDir) throws IOException {
-        if (lifecycle.state instanceof ReplicaState.Hot(Standby standby)
+        if (lifecycle.state() instanceof ReplicaState.Hot(Standby standby)
                 && standby.replica().directory().equals(replicaDir)) {
             quarantine(
                     ReplicaDirStore.DIFFERS, "verification found that the replica differs from the leader's metadata");
@@ -619,7 +620,7 @@ public final class StandbyController {
      * not appended yet: they are appended before another node fetches them or this node takes over.
      */
     public ReplicaStatus status() {
-        ReplicaState state = lifecycle.state;
+        ReplicaState state = lifecycle.state();
         ReplicaStatus status = state.status();
         Position appended = state instanceof ReplicaState.OnDisk ? lifecycle.finalPosition() : status.position();
         long received = replicator.ackService().ackSender().receivedVersion();
@@ -643,7 +644,7 @@ public final class StandbyController {
     /** Forgets the followed leader and abandons any replica build, because this node is about to take over. */
     public void leaveStandbyRole() {
         buildExecutor.abandon();
-        lifecycle.followedLeader = Optional.empty();
+        lifecycle.follow(Optional.empty());
     }
 
     public Replicator replicator() {

@@ -97,6 +97,9 @@ public final class ReplicaController
      */
     private static final Duration COLD_START_WAIT = Duration.ofSeconds(30);
 
+    /** Why the replica that the agent found at startup cannot be used, if that is the case. */
+    private volatile Optional<String> scanFailure = Optional.empty();
+
     private volatile Config config;
     private final ReplicaDirStore store;
     private final EpochUndo epochUndo;
@@ -191,12 +194,12 @@ public final class ReplicaController
     }
 
     private String startReinit(boolean dryRun) throws IOException {
-        if (lifecycle.state instanceof ReplicaState.Serving) {
+        if (lifecycle.state() instanceof ReplicaState.Serving) {
             throw new IOException("this node is the leader: run the command when it is a standby");
         }
         NodeId leader = leaderForReinit();
         Standby standby = lifecycle
-                .state
+                .state()
                 .ifHot()
                 .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
         if (dryRun) {
@@ -225,12 +228,12 @@ public final class ReplicaController
      * @throws OperationException if it cannot continue
      */
     public String reinitState() throws OperationException {
-        if (lifecycle.state.ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
+        if (lifecycle.state().ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
             return "";
         }
         try {
             NodeId leader = leaderForReinit();
-            String reason = lifecycle.notReadyReason;
+            String reason = lifecycle.notReadyReason();
             return reason.isEmpty() ? "waiting for " + leader : reason;
         } catch (IOException e) {
             throw new OperationException("the replica was not replaced: " + Failures.message(e));
@@ -248,7 +251,7 @@ public final class ReplicaController
      */
     private void prepareTakeover() throws IOException {
         if (lifecycle
-                .state
+                .state()
                 .ifHot()
                 .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
                 .isPresent()) {
@@ -263,7 +266,7 @@ public final class ReplicaController
      * @throws IOException if the scan takes longer than {@link #SCAN_TIMEOUT_MINUTES} minutes
      */
     public void start() throws IOException {
-        if (lifecycle.coldStart.isCold()) {
+        if (lifecycle.coldStart().isCold()) {
             LOG.log(Level.WARNING, "this host has lost power or crashed: its last changelog entries may be missing");
             cluster.events().post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
         }
@@ -301,10 +304,10 @@ public final class ReplicaController
         try {
             Lineage lineage = store.lineage(replicaDir);
             DiskData data = DiskData.scan(replicaDir, store.leaderLogs(lineage), lineage);
-            lifecycle.state = new ReplicaState.OnDisk(epochUndo.withoutInterruptedTakeover(data));
+            lifecycle.onScanned(epochUndo.withoutInterruptedTakeover(data));
         } catch (IOException e) {
             String reason = "could not use the newest replica on disk: " + e.getMessage();
-            lifecycle.scanFailure = Optional.of(reason);
+            scanFailure = Optional.of(reason);
             LOG.log(Level.ERROR, reason, e);
         }
     }
@@ -334,7 +337,7 @@ public final class ReplicaController
     /** Returns the lowest version at which the standby's log can be truncated, which is that of its checkpoint. */
     public long checkpointVersion() {
         return lifecycle
-                .state
+                .state()
                 .ifHot()
                 .map(standby -> standby.replica().checkpointVersion())
                 .orElse(0L);
@@ -342,7 +345,7 @@ public final class ReplicaController
 
     /** Fsyncs the replicated changelog, on the calling thread. */
     public void fsync() throws IOException {
-        StandbySwap.fsync(() -> lifecycle.state.ifFollowing());
+        StandbySwap.fsync(() -> lifecycle.state().ifFollowing());
     }
 
     /** Returns the replica status that this node reports to the core and to other nodes. */
@@ -352,14 +355,14 @@ public final class ReplicaController
 
     /** Returns whether this node has a standby that has loaded its replica. Does not block. */
     public boolean isLoaded() {
-        return lifecycle.state instanceof ReplicaState.Hot;
+        return lifecycle.state() instanceof ReplicaState.Hot;
     }
 
     /**
      * Returns why this node cannot take over immediately, most important first; empty if it can or is already serving.
      */
     public List<Condition> blockers() {
-        return switch (lifecycle.state) {
+        return switch (lifecycle.state()) {
             case ReplicaState.Hot _ -> readiness.blockers();
             case ReplicaState.Serving _ -> List.of();
             default -> List.of(new Condition(Reason.NO_REPLICA, describeBuild()));
@@ -374,21 +377,21 @@ public final class ReplicaController
                                 : store.rejectedEntries().blocking())
                         .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
                         .orElse("")
-                + (lifecycle.state instanceof ReplicaState.Receiving
+                + (lifecycle.state() instanceof ReplicaState.Receiving
                                 && cluster.view().synchronousNodes().contains(self())
                         ? "it has all acknowledged changes; "
                         : "")
-                + lifecycle.notReadyReason
+                + lifecycle.notReadyReason()
                 + builder.progress().map(progress -> " (" + progress + ")").orElse("")
                 + describeScanFailure();
     }
 
     private String describeScanFailure() {
-        if (!(lifecycle.state instanceof ReplicaState.NoData) || lifecycle.followedLeader.isPresent()) {
+        if (!(lifecycle.state() instanceof ReplicaState.NoData)
+                || lifecycle.followedLeader().isPresent()) {
             return "";
         }
-        return lifecycle
-                .scanFailure
+        return scanFailure
                 .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
                         + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
                 .orElse("");
@@ -400,7 +403,7 @@ public final class ReplicaController
 
     /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */
     public long unreplayedBefore(long version) {
-        long replayed = lifecycle.state.ifHot().map(Standby::replayedVersion).orElse(version);
+        long replayed = lifecycle.state().ifHot().map(Standby::replayedVersion).orElse(version);
         return Math.max(0, version - replayed);
     }
 
@@ -417,7 +420,7 @@ public final class ReplicaController
                 () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
             prepareTakeover();
-            lifecycle.state.ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
+            lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
         });
     }
 
@@ -426,13 +429,13 @@ public final class ReplicaController
      * measured.
      */
     public Optional<Long> meanReplyWaitMicros() {
-        return lifecycle.state.ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
+        return lifecycle.state().ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
     }
 
     /** Returns the state of the recovery after this node's takeover, or empty if this node is not serving. */
     public Optional<RecoveryReport> recovery() {
         return lifecycle
-                .state
+                .state()
                 .ifServing()
                 .map(activeMaster -> new RecoveryReport(activeMaster.takeoverEpoch(), activeMaster.recovery()));
     }
@@ -447,7 +450,7 @@ public final class ReplicaController
         var done = new CompletableFuture<Void>();
         thread.run("reload mfsmaster's configuration", () -> {
             try {
-                Optional<ActiveMaster> activeMaster = lifecycle.state.ifServing();
+                Optional<ActiveMaster> activeMaster = lifecycle.state().ifServing();
                 if (activeMaster.isPresent()) {
                     virtualIp.revealClientCloses();
                     launcher.reloadIfChanged(
@@ -463,12 +466,12 @@ public final class ReplicaController
 
     /** Returns the address and mount point of each client session in this node's standby. */
     public List<String> mounts() {
-        return lifecycle.state.ifHot().map(Standby::mounts).orElse(List.of());
+        return lifecycle.state().ifHot().map(Standby::mounts).orElse(List.of());
     }
 
     /** Returns the timestamp of this node's last entry before a version in Unix seconds, or empty if it is unknown. */
     public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
-        ReplicaState state = lifecycle.state;
+        ReplicaState state = lifecycle.state();
         try {
             return state
                     .availableLog()
@@ -485,12 +488,14 @@ public final class ReplicaController
 
     /** Returns the {@link MasterRelease#text} of this node's mfsmaster, or an empty string if none has been started. */
     public String masterVersion() {
-        return builder.runningRelease(lifecycle.state).map(MasterRelease::text).orElse("");
+        return builder.runningRelease(lifecycle.state())
+                .map(MasterRelease::text)
+                .orElse("");
     }
 
     /** Returns whether this node has no data that could become the cluster's metadata. */
     public boolean isBlank() {
-        return lifecycle.state instanceof ReplicaState.NoData
+        return lifecycle.state() instanceof ReplicaState.NoData
                 && !standbyController.isBuildingReplica()
                 && !unmanagedMaster.hasInstallation();
     }
@@ -500,7 +505,7 @@ public final class ReplicaController
      * yet, so that its log position cannot be reported.
      */
     public boolean isImportingInstallation() {
-        return lifecycle.state instanceof ReplicaState.NoData
+        return lifecycle.state() instanceof ReplicaState.NoData
                 && unmanagedMaster.mayImportData()
                 && unmanagedMaster.hasImportPermit()
                 && unmanagedMaster.hasInstallation();
@@ -511,7 +516,7 @@ public final class ReplicaController
      * takeover.
      */
     public List<Problem> problems() {
-        ReplicaState state = lifecycle.state;
+        ReplicaState state = lifecycle.state();
         List<Problem> problems = new ArrayList<>();
         state.ifServing().map(ActiveMaster::problems).ifPresent(problems::addAll);
         state.ifHot().ifPresent(standby -> {
@@ -533,7 +538,7 @@ public final class ReplicaController
 
     /** Returns why the standby could not keep the promise of strict mode as the leader. */
     private Optional<String> strictModeBlocker() {
-        Optional<Standby> inactive = lifecycle.state.ifHot().filter(Standby::lacksInterposer);
+        Optional<Standby> inactive = lifecycle.state().ifHot().filter(Standby::lacksInterposer);
         return inactive.isPresent() && config.synchronous() == SynchronousStandbys.Mode.STRICT
                 ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
                         + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")
@@ -566,18 +571,18 @@ public final class ReplicaController
         if (request.equals(AckSubscription.REQUEST)) {
             standbyController.replicator().ackService().handle(body, response);
         } else if (request.equals(ReplayBarrier.REQUEST)) {
-            ReplayBarrier.handle(lifecycle.state.ifHot(), body, response);
+            ReplayBarrier.handle(lifecycle.state().ifHot(), body, response);
         } else if (request.equals(ReservationTransfer.REQUEST)) {
             leaderController.reservations().handle(body, response);
         } else {
-            new LogFetchHandler(() -> lifecycle.state.availableLog()).handle(body, response);
+            new LogFetchHandler(() -> lifecycle.state().availableLog()).handle(body, response);
         }
     }
 
     /** Returns the files to archive, or empty if this node is neither a hot standby nor the leader. */
     @Override
     public Optional<ActiveFiles> activeFiles() {
-        return lifecycle.state.activeFiles();
+        return lifecycle.state().activeFiles();
     }
 
     @Override
@@ -591,7 +596,7 @@ public final class ReplicaController
     /** Deletes the segments of the leader log that contain only entries before {@code version}. */
     @Override
     public void dropEntriesBefore(long version) throws IOException {
-        Optional<ActiveMaster> activeMaster = lifecycle.state.ifServing();
+        Optional<ActiveMaster> activeMaster = lifecycle.state().ifServing();
         if (activeMaster.isPresent()) {
             activeMaster.get().dropEntriesBefore(version);
         }
@@ -604,16 +609,18 @@ public final class ReplicaController
     @Override
     public Optional<VerifyTarget> verifyTarget() {
         return lifecycle
-                .state
+                .state()
                 .ifHot()
-                .flatMap(standby -> lifecycle.followedLeader.map(leader -> new VerifyTarget(
-                        standby.replica().directory(),
-                        standby.replica().checkpointVersion(),
-                        standby.nextVersion(),
-                        standby.replica().metadataId(),
-                        standby.pid(),
-                        leader.leader().id().name(),
-                        leader.route())));
+                .flatMap(standby -> lifecycle
+                        .followedLeader()
+                        .map(leader -> new VerifyTarget(
+                                standby.replica().directory(),
+                                standby.replica().checkpointVersion(),
+                                standby.nextVersion(),
+                                standby.replica().metadataId(),
+                                standby.pid(),
+                                leader.leader().id().name(),
+                                leader.route())));
     }
 
     @Override
@@ -634,7 +641,7 @@ public final class ReplicaController
         leaderController.killNow();
         thread.close(() -> {
             standbyController.close();
-            switch (lifecycle.state) {
+            switch (lifecycle.state()) {
                 case ReplicaState.Hot(Standby standby) -> standby.close();
                 case ReplicaState.Serving(var activeMaster) -> activeMaster.close();
                 default -> {}
@@ -656,12 +663,12 @@ public final class ReplicaController
             // changes at the same time.
             Optional<Position> end = config.cluster().isExternal()
                     ? Optional.empty()
-                    : lifecycle.state.ifServing().flatMap(ActiveMaster::finalPosition);
-            List<ChangelogFile> logs = lifecycle.state.availableLog().changelogs();
+                    : lifecycle.state().ifServing().flatMap(ActiveMaster::finalPosition);
+            List<ChangelogFile> logs = lifecycle.state().availableLog().changelogs();
             if (!logs.isEmpty()) {
                 DurableFile.fsyncFile(logs.getLast().file());
             }
-            lifecycle.coldStart.onStopped();
+            lifecycle.coldStart().onStopped();
             end.ifPresent(new FinalPositionFile(config.local().dataPath())::write);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not fsync the changelog after the stop: {0}", e.getMessage());

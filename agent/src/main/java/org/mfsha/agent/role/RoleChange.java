@@ -13,7 +13,6 @@ import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.replication.state.DiskData;
 import org.mfsha.agent.replication.state.EpochUndo;
 import org.mfsha.agent.replication.state.ReplicaLifecycle;
-import org.mfsha.agent.replication.state.ReplicaState;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.agent.serving.ActiveMaster;
@@ -62,7 +61,7 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public Optional<ActiveMaster> activeMaster() {
-        return lifecycle.state.ifServing();
+        return lifecycle.state().ifServing();
     }
 
     @Override
@@ -72,14 +71,14 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public boolean isColdStart() {
-        return lifecycle.coldStart.isCold();
+        return lifecycle.coldStart().isCold();
     }
 
     @Override
     public Detached detachStandby(TakeoverRequest request, LongSupplier leaseUntilNanos)
             throws IOException, InterruptedException {
         standbyController.leaveStandbyRole();
-        Optional<Standby> standby = lifecycle.state.ifHot();
+        Optional<Standby> standby = lifecycle.state().ifHot();
         Optional<MasterProcess> unmanaged = standby.flatMap(unmanagedMaster::sourceOf);
         Optional<Adoption.Result> adoption = unmanaged.isPresent()
                 ? Optional.of(adopt(unmanaged.get(), standby.orElseThrow(), request, leaseUntilNanos))
@@ -121,7 +120,7 @@ final class RoleChange implements LocalReplica {
 
     @Override
     public void onServing(ActiveMaster activeMaster) {
-        lifecycle.state = new ReplicaState.Serving(activeMaster);
+        lifecycle.startServing(activeMaster);
         unmanagedMaster.disableAdoption();
     }
 
@@ -130,8 +129,8 @@ final class RoleChange implements LocalReplica {
         standbyController.recordRejectedEntry(standby);
         Lineage previousLineage = lineage.beforeLatestLog();
         long end = lineage.firstVersionOf(lineage.epoch());
-        lifecycle.notReadyReason = "rebuilding the replica after a failed takeover: " + reason;
-        lifecycle.state = new ReplicaState.OnDisk(DiskData.of(standby).truncatedAt(end, previousLineage));
+        lifecycle.explain("rebuilding the replica after a failed takeover: " + reason);
+        lifecycle.unload(DiskData.of(standby).truncatedAt(end, previousLineage));
         try {
             standby.close();
         } catch (IOException | RuntimeException e) {
@@ -144,10 +143,8 @@ final class RoleChange implements LocalReplica {
     @Override
     public void onStoppedServing(ActiveMaster activeMaster, String reason) {
         DiskData data = DiskData.of(activeMaster);
-        lifecycle.state = new ReplicaState.OnDisk(data);
-        lifecycle.notReadyReason =
-                lifecycle.rollback.isPresent() ? "rolling the metadata back" : "stopped serving: " + reason;
-        lifecycle.rollback.ifPresent(pending -> pending.stopped().complete(data));
+        lifecycle.unload(data);
+        lifecycle.explain(lifecycle.isRollingBack() ? "rolling the metadata back" : "stopped serving: " + reason);
     }
 
     @Override

@@ -139,7 +139,7 @@ public final class Rollback {
     }
 
     private ActiveMaster requireServing() throws OperationException {
-        Optional<ActiveMaster> master = lifecycle.state.ifServing();
+        Optional<ActiveMaster> master = lifecycle.state().ifServing();
         return RollbackRules.requireServing(
                 CoreClient.isServing(cluster.view().get()) ? master : Optional.empty(), cluster.isPaused());
     }
@@ -160,7 +160,7 @@ public final class Rollback {
             throw new IOException("mfsmaster did not stop in time, so the metadata was not rolled back", e);
         } finally {
             thread.run("end the rollback", () -> {
-                lifecycle.rollback = Optional.empty();
+                lifecycle.setRollback(Optional.empty());
                 cluster.events().selfChanged();
             });
         }
@@ -196,13 +196,13 @@ public final class Rollback {
         }
         var pending = new ReplicaLifecycle.PendingRollback(
                 RollbackVersion.after(master.position().version()), new CompletableFuture<>());
-        lifecycle.rollback = Optional.of(pending);
+        lifecycle.setRollback(Optional.of(pending));
         master.master().kill();
         return pending;
     }
 
     private Path install(MetadataFile restored, DiskData old) throws IOException {
-        if (lifecycle.rollback.isEmpty()) {
+        if (!lifecycle.isRollingBack()) {
             throw RollbackRules.cancelled();
         }
         Path directory = Files.createDirectory(store.nextReplicaDir());
@@ -211,8 +211,8 @@ public final class Rollback {
         DurableFile.fsyncParent(directory);
         DiskData data = DiskData.scan(directory, List.of(), old.lineage());
         store.saveLineage(directory, old.lineage());
-        ReplicaState before = lifecycle.state;
-        lifecycle.state = new ReplicaState.OnDisk(data);
+        ReplicaState before = lifecycle.state();
+        lifecycle.replaceFiles(data);
         StandbySwap.release(before);
         return directory;
     }

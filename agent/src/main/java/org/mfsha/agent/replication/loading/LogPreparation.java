@@ -64,11 +64,10 @@ public final class LogPreparation {
     }
 
     public void start(Step.PrepareLog step, Listener listener) {
-        ReplicaState before = lifecycle.state;
-        FollowedLeader leader = lifecycle.followedLeader.orElseThrow();
+        ReplicaState before = lifecycle.state();
+        FollowedLeader leader = lifecycle.followedLeader().orElseThrow();
         if (step.source() == Step.Source.LEADER) {
-            lifecycle.notReadyReason =
-                    "building a replica from " + leader.leader().id();
+            lifecycle.explain("building a replica from " + leader.leader().id());
             LOG.log(
                     Level.INFO,
                     "downloading the metadata from {0}",
@@ -93,7 +92,7 @@ public final class LogPreparation {
     }
 
     private boolean isCurrent(ReplicaState state) {
-        return lifecycle.state.equals(state) && lifecycle.rollback.isEmpty();
+        return lifecycle.state().equals(state) && !lifecycle.isRollingBack();
     }
 
     private Optional<ReceivedLog> tryPrepare(Step.PrepareLog step, Optional<DiskData> data, FollowedLeader leader) {
@@ -141,7 +140,7 @@ public final class LogPreparation {
             LOG.log(Level.ERROR, "could not complete replica " + log.directory(), e);
             return Outcome.FAILED;
         }
-        lifecycle.state = new ReplicaState.Receiving(log);
+        lifecycle.startReceiving(log);
         if (continued) {
             return Outcome.CONTINUED;
         }

@@ -102,7 +102,7 @@ public final class ReplicaBuilder {
     private MasterVersions versions(ReplicaLifecycle lifecycle, Optional<MasterRelease> installed) {
         return new MasterVersions(
                 installed,
-                runningRelease(lifecycle.state),
+                runningRelease(lifecycle.state()),
                 lifecycle.leaderMasterVersion().flatMap(MasterRelease::parse),
                 store.rejectedEntries().blocking().isPresent());
     }

@@ -1,33 +1,42 @@
 package org.mfsha.agent.replication.state;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.role.Rollback;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.state.ReplicaState.Hot;
+import org.mfsha.agent.replication.state.ReplicaState.NoData;
+import org.mfsha.agent.replication.state.ReplicaState.OnDisk;
+import org.mfsha.agent.replication.state.ReplicaState.Receiving;
+import org.mfsha.agent.replication.state.ReplicaState.Serving;
+import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.core.history.Position;
 
 /**
- * The state that the standby and leader roles share: this node's metadata and the leader that it follows. Written only
- * on the {@link ReplicaThread}; any thread may read it.
+ * Owns the state of this node's replica. These are all legal transitions:
+ *
+ * <pre>
+ * onScanned       NoData                          -&gt; OnDisk
+ * startReceiving  NoData, OnDisk                  -&gt; Receiving
+ * onLoaded        NoData, OnDisk, Receiving, Hot  -&gt; Hot
+ * startServing    Hot                             -&gt; Serving
+ * unload          Receiving, Hot, Serving         -&gt; OnDisk
+ * replaceFiles    OnDisk                          -&gt; OnDisk
+ * discard         OnDisk, Receiving, Hot          -&gt; NoData
+ * </pre>
+ *
+ * <p>Any thread may read. A change throws {@link IllegalStateException} if it is not made on the {@link ReplicaThread},
+ * or if it starts from another state. The caller releases the resources of the previous state.
  */
 public final class ReplicaLifecycle {
-    public volatile ReplicaState state = new ReplicaState.NoData();
-
-    /** The reason why this node has no hot standby. Meaningful only while it has none. */
-    public volatile String notReadyReason = "starting";
-
-    /** Why the replica that the agent found at startup cannot be used, if that is the case. */
-    public volatile Optional<String> scanFailure = Optional.empty();
-
-    /**
-     * The leader that the core last instructed this node to follow. Kept when that leader becomes unreachable, and
-     * cleared when this node takes over.
-     */
-    public volatile Optional<FollowedLeader> followedLeader = Optional.empty();
-
-    /** Present from the moment at which a {@link Rollback} stops mfsmaster until the metadata is restored. */
-    public volatile Optional<PendingRollback> rollback = Optional.empty();
+    private final ColdStartMarker coldStart;
+    private final PeerTable peers;
+    private volatile ReplicaState state = new NoData();
+    private volatile String notReadyReason = "starting";
+    private volatile Optional<FollowedLeader> followedLeader = Optional.empty();
+    private volatile Optional<PendingRollback> rollback = Optional.empty();
 
     /**
      * @param version the version that the restored metadata will have
@@ -35,13 +44,96 @@ public final class ReplicaLifecycle {
      */
     public record PendingRollback(long version, CompletableFuture<DiskData> stopped) {}
 
-    public final ColdStartMarker coldStart;
-
-    private final PeerTable peers;
-
     public ReplicaLifecycle(PeerTable peers, ColdStartMarker coldStart) {
         this.coldStart = coldStart;
         this.peers = peers;
+    }
+
+    /** Records the files that the agent has found at its start. */
+    public void onScanned(DiskData data) {
+        enter(new OnDisk(data), NoData.class);
+    }
+
+    /** Starts to store the leader's entries, while no mfsmaster has loaded the files. */
+    public void startReceiving(ReceivedLog log) {
+        enter(new Receiving(log), NoData.class, OnDisk.class);
+    }
+
+    /** Makes a loaded standby the replica. It may replace another standby. */
+    public void onLoaded(Standby standby) {
+        enter(new Hot(standby), NoData.class, OnDisk.class, Receiving.class, Hot.class);
+    }
+
+    /** Completes a takeover. */
+    public void startServing(ActiveMaster master) {
+        enter(new Serving(master), Hot.class);
+    }
+
+    /** Keeps only the files, from which a new standby can be built. A pending rollback then continues. */
+    public void unload(DiskData data) {
+        enter(new OnDisk(data), Receiving.class, Hot.class, Serving.class);
+        rollback.ifPresent(pending -> pending.stopped().complete(data));
+    }
+
+    /** Records that the files were truncated, scanned again, or restored by a rollback. */
+    public void replaceFiles(DiskData data) {
+        enter(new OnDisk(data), OnDisk.class);
+    }
+
+    /** Forgets a replica that is not part of the committed history. */
+    public void discard() {
+        enter(new NoData(), OnDisk.class, Receiving.class, Hot.class);
+    }
+
+    private void enter(ReplicaState next, Class<?>... legalSources) {
+        ReplicaThread.requireCurrent();
+        if (!List.of(legalSources).contains(state.getClass())) {
+            throw new IllegalStateException("the replica cannot change from " + state + " to " + next);
+        }
+        state = next;
+    }
+
+    /** Returns the current state. */
+    public ReplicaState state() {
+        return state;
+    }
+
+    /** Returns why this node has no hot standby. Meaningful only while it has none. */
+    public String notReadyReason() {
+        return notReadyReason;
+    }
+
+    /** Sets the {@link #notReadyReason}. */
+    public void explain(String reason) {
+        ReplicaThread.requireCurrent();
+        notReadyReason = reason;
+    }
+
+    /** Returns the leader that the core has last named, even if it is unreachable; empty once this node takes over. */
+    public Optional<FollowedLeader> followedLeader() {
+        return followedLeader;
+    }
+
+    /** Sets the {@link #followedLeader}. */
+    public void follow(Optional<FollowedLeader> leader) {
+        ReplicaThread.requireCurrent();
+        followedLeader = leader;
+    }
+
+    /** Returns whether {@code mfsha rollback} has stopped mfsmaster, and has not restored the metadata yet. */
+    public boolean isRollingBack() {
+        return rollback.isPresent();
+    }
+
+    /** Starts or ends a rollback. */
+    public void setRollback(Optional<PendingRollback> pending) {
+        ReplicaThread.requireCurrent();
+        rollback = pending;
+    }
+
+    /** Returns the record of whether this host has lost power. */
+    public ColdStartMarker coldStart() {
+        return coldStart;
     }
 
     /** Returns the MooseFS version of the followed leader's mfsmaster, or empty if it is unknown. */

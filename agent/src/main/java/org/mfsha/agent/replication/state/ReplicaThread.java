@@ -26,10 +26,11 @@ import org.mfsha.linux.BootClock;
  */
 public final class ReplicaThread {
     private static final Logger LOG = System.getLogger(ReplicaThread.class.getName());
+    private static final String NAME = "replica-controller";
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final Runnable exitAgent;
-    private final ScheduledExecutorService executor = Workers.scheduler("replica-controller");
+    private final ScheduledExecutorService executor = Workers.scheduler(NAME);
 
     /** The body of a task. */
     public interface Work {
@@ -108,6 +109,12 @@ public final class ReplicaThread {
             throw new IOException("the replica controller did not respond in time: check `mfsha status`", e);
         } finally {
             result.cancel(false);
+        }
+    }
+
+    static void requireCurrent() {
+        if (!Thread.currentThread().getName().equals(NAME)) {
+            throw new IllegalStateException("only the thread " + NAME + " may change the replica");
         }
     }
 

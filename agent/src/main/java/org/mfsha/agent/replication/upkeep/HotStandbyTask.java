@@ -17,7 +17,7 @@ interface HotStandbyTask {
     /** Repeats the task until the agent fails. */
     default void start(String name, ReplicaLifecycle lifecycle, Cluster cluster) {
         Workers.startPeriodic(name, INTERVAL, cluster.failed(), () -> {
-            Optional<Standby> standby = lifecycle.state.ifHot();
+            Optional<Standby> standby = lifecycle.state().ifHot();
             if (standby.isPresent()) {
                 run(standby.get());
             }

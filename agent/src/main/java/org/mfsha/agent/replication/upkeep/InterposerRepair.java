@@ -20,7 +20,7 @@ public record InterposerRepair(InterposerVerdict verdict, ReplicaLifecycle lifec
 
     /** Makes one attempt if anything needs repair. Returns false if the self-test has still not passed. */
     public boolean attempt() throws InterruptedException {
-        Optional<Standby> standby = lifecycle.state.ifHot();
+        Optional<Standby> standby = lifecycle.state().ifHot();
         if (standby.isPresent() && !standby.get().lacksInterposer()) {
             reloads.reset();
         }

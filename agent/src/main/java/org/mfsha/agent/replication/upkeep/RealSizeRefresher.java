@@ -52,7 +52,7 @@ public final class RealSizeRefresher implements HotStandbyTask {
         try {
             Optional<Route> master = unmanagedMaster.sourceOf(standby).isPresent()
                     ? Optional.of(Route.to(unmanagedMaster.metaloggerAddress()))
-                    : lifecycle.followedLeader.map(FollowedLeader::route);
+                    : lifecycle.followedLeader().map(FollowedLeader::route);
             if (master.isPresent()
                     && saveRequest
                             .await(version.getAsLong(), master.get(), () -> maySave(standby))
@@ -81,6 +81,6 @@ public final class RealSizeRefresher implements HotStandbyTask {
                         .last()
                         .filter(takeover -> takeover.recovery().isEmpty())
                         .isPresent();
-        return !recovering && !cluster.isPaused() && lifecycle.state.ifHot().equals(Optional.of(standby));
+        return !recovering && !cluster.isPaused() && lifecycle.state().ifHot().equals(Optional.of(standby));
     }
 }

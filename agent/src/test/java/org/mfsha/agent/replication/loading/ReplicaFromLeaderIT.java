@@ -27,6 +27,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.state.AvailableLog;
 import org.mfsha.agent.replication.state.FollowedLeader;
 import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.LogFetchHandler;
 import org.mfsha.agent.replication.stream.TailFetch;
@@ -134,7 +135,8 @@ final class ReplicaFromLeaderIT {
             peers.accept(LEADER, 1, PeerStatuses.ofLeaderWith(newer), true);
             var lifecycle = new ReplicaLifecycle(
                     peers, ColdStartMarker.open(host.config().local().dataPath()));
-            lifecycle.followedLeader = Optional.of(following(FIRST));
+            FollowedLeader leader = following(FIRST);
+            new ReplicaThread(() -> {}).close(() -> lifecycle.follow(Optional.of(leader)));
             RejectedEntries rejections = host.store().rejectedEntries();
             try {
                 rejections.rejected(new RejectedEntry(900, "1700000000|FLOCK", "error: 32 (Data mismatch)"));
