@@ -78,7 +78,7 @@ public final class CoreClient {
     }
 
     /** Restores the thread's interrupt flag and returns the exception to throw for an interrupted wait. */
-    public static OperationException interrupted() {
+    private static OperationException interrupted() {
         Thread.currentThread().interrupt();
         return new OperationException("the operation was interrupted: check `mfsha status`");
     }

@@ -36,7 +36,7 @@ public final class DiskProbe {
     synchronized CompletableFuture<Write> start() {
         if (latest.isDone()) {
             // A platform thread, because a blocked write would occupy one of the few carriers of virtual threads.
-            latest = CompletableFuture.supplyAsync(this::write, task -> Workers.start("disk-probe", task));
+            latest = CompletableFuture.supplyAsync(this::write, task -> Workers.start("disk-probe", task::run));
         }
         return latest.copy();
     }

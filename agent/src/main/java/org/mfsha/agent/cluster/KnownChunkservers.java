@@ -89,7 +89,8 @@ public final class KnownChunkservers {
     /** Connects to a chunkserver at its listed address, or at the one from which it connects to mfsmaster. */
     public ChunkserverProbe connect(InetSocketAddress listed) throws IOException {
         String original = remap.original(listed.getAddress().getHostAddress());
-        return ChunkserverProbe.connect(listed, original, task -> Workers.startVirtual("connect-chunkserver", task));
+        return ChunkserverProbe.connect(
+                listed, original, task -> Workers.startVirtual("connect-chunkserver", task::run));
     }
 
     /** Returns whether a chunkserver accepts a connection. Blocks for up to two seconds. */

@@ -83,7 +83,7 @@ public final class MessageDispatcher implements Consumer<Received> {
      * Sets the receiver of the messages about deletions. Messages that arrive before this call are dropped, and their
      * senders repeat them.
      */
-    public void setDeletionRecord(DeletionProtocol record) {
+    public void setDeletionProtocol(DeletionProtocol record) {
         deletions = Optional.of(record);
     }
 

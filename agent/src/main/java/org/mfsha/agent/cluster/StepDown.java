@@ -226,7 +226,7 @@ public final class StepDown {
         return isSelf(node)
                 ? disk.start()
                 : CompletableFuture.supplyAsync(
-                        () -> requestDiskTest(node), task -> Workers.startVirtual(DISK_REQUEST, task));
+                        () -> requestDiskTest(node), task -> Workers.startVirtual(DISK_REQUEST, task::run));
     }
 
     private Write requestDiskTest(String node) {

@@ -107,24 +107,22 @@ public final class StandbyController {
             Supplier<Config> config,
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
-            ReplicaDirStore store,
+            CandidateHost host,
             ReplicaBuilder builder,
             LogFetchClient logFetchClient,
-            MasterLauncher launcher,
             ReplicaThread.Work prepareTakeover,
-            UnmanagedMaster unmanagedMaster,
             EpochUndo epochUndo,
             StandbyReadiness readiness,
             Cluster cluster) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.thread = thread;
-        this.store = store;
+        this.store = host.store();
         this.builder = builder;
         this.logFetchClient = logFetchClient;
-        this.launcher = launcher;
+        this.launcher = host.launcher();
         this.prepareTakeover = prepareTakeover;
-        this.unmanagedMaster = unmanagedMaster;
+        this.unmanagedMaster = host.unmanagedMaster();
         this.epochUndo = epochUndo;
         this.readiness = readiness;
         this.events = cluster.events();
@@ -311,6 +309,25 @@ public final class StandbyController {
             LOG.log(Level.WARNING, "no longer storing entries in replica {0}: {1}", log.directory(), reason);
             lifecycle.unload(log.snapshot());
         }
+    }
+
+    /**
+     * Closes the standby after a takeover that served no client, and removes the last epoch of the lineage and the
+     * takeover entries from its replica. The data that preceded them is used to build a new replica.
+     */
+    public void undoTakeover(Standby standby, Lineage lineage, String reason) {
+        recordRejectedEntry(standby);
+        Lineage previousLineage = lineage.beforeLatestLog();
+        long end = lineage.firstVersionOf(lineage.epoch());
+        lifecycle.explain("rebuilding the replica after a failed takeover: " + reason);
+        lifecycle.unload(DiskData.of(standby).truncatedAt(end, previousLineage));
+        try {
+            standby.close();
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.ERROR, "could not close the standby after the failed takeover", e);
+        }
+        var marker = new QuarantineMarker(end, "the takeover for epoch " + lineage.epoch() + " failed: " + reason);
+        epochUndo.add(standby.replica().directory(), marker, previousLineage);
     }
 
     /** Rebuilds the standby without the given entries, which stay in the replaced files. */
@@ -535,7 +552,7 @@ public final class StandbyController {
     }
 
     /** Records the changelog entry, if any, that made the standby's mfsmaster exit. */
-    public void recordRejectedEntry(Standby standby) {
+    private void recordRejectedEntry(Standby standby) {
         standby.rejectedEntry().ifPresent(store.rejectedEntries()::rejected);
     }
 

@@ -40,18 +40,14 @@ public final class ChartsSync {
     }
 
     /** Runs until the agent fails. */
-    public void run() {
-        try {
-            Optional<Path> updated = Optional.empty();
-            for (long second = 1; !cluster.failed().await(1, TimeUnit.SECONDS); second++) {
-                Optional<Path> current = replica.activeFiles().map(ActiveFiles::replicaDir);
-                if (second % INTERVAL_SECONDS == 0 || !current.equals(updated)) {
-                    update();
-                    updated = current;
-                }
+    public void run() throws InterruptedException {
+        Optional<Path> updated = Optional.empty();
+        for (long second = 1; !cluster.failed().await(1, TimeUnit.SECONDS); second++) {
+            Optional<Path> current = replica.activeFiles().map(ActiveFiles::replicaDir);
+            if (second % INTERVAL_SECONDS == 0 || !current.equals(updated)) {
+                update();
+                updated = current;
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,19 +19,13 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.SwapWarning;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.replication.StandbyReadiness;
 import org.mfsha.agent.replication.loading.ReplicaBuilder;
@@ -59,7 +52,6 @@ import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.agent.storage.ReplicaDirStore;
-import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -71,15 +63,12 @@ import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.Step;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
-import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 import org.mfsha.moosefs.wire.DownloadLimit;
-import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
- * Owns a candidate's metadata: creates the components that manage it, reports its state, and handles the replication
+ * Owns a candidate's metadata: creates the components that manage it, and handles the replication
  * requests of other agents. {@link StandbyController} implements the standby role and {@link LeaderController} the
  * leader role. Both run on the {@link ReplicaThread} and keep the current state in {@link ReplicaLifecycle}, so actions
  * do not block the caller. Thread-safe.
@@ -97,53 +86,43 @@ public final class ReplicaController
      */
     private static final Duration COLD_START_WAIT = Duration.ofSeconds(30);
 
-    /** Why the replica that the agent found at startup cannot be used, if that is the case. */
-    private volatile Optional<String> scanFailure = Optional.empty();
-
     private volatile Config config;
     private final ReplicaDirStore store;
     private final EpochUndo epochUndo;
     private final DownloadLimit downloadLimit = new DownloadLimit(() -> config.value(Key.DOWNLOAD_BYTES_PER_SECOND));
-    private final ReplicaBuilder builder;
     private final MasterLauncher launcher;
     private final VirtualIp virtualIp;
     private final UnmanagedMaster unmanagedMaster;
     private final Cluster cluster;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
-    private final StandbyReadiness readiness;
     private final StandbyController standbyController;
     private final LeaderController leaderController;
+    private final Takeover takeover;
     private final Rollback rollback;
+    private final ReplicaReport report;
 
     /**
      * @param hostConditions supplies the conditions, other than those of the replica, that may prevent a takeover
      */
     public ReplicaController(
-            Config config,
-            ReplicaDirStore store,
-            MasterLauncher launcher,
-            VirtualIp virtualIp,
-            KnownConnections knownConnections,
-            UnmanagedMaster unmanagedMaster,
-            Cluster cluster,
-            Supplier<List<Condition>> hostConditions)
+            Config config, CandidateHost host, Cluster cluster, Supplier<List<Condition>> hostConditions)
             throws IOException {
         var logFetchClient = new LogFetchClient(cluster.network()::request);
-        this.epochUndo = new EpochUndo(store);
+        this.epochUndo = new EpochUndo(host.store());
         this.config = config;
-        this.store = store;
-        this.builder = new ReplicaBuilder(store, launcher, logFetchClient, downloadLimit);
-        this.launcher = launcher;
-        this.virtualIp = virtualIp;
-        this.unmanagedMaster = unmanagedMaster;
+        this.store = host.store();
+        var builder = new ReplicaBuilder(store, host.launcher(), logFetchClient, downloadLimit);
+        this.launcher = host.launcher();
+        this.virtualIp = host.virtualIp();
+        this.unmanagedMaster = host.unmanagedMaster();
         this.cluster = cluster;
         this.lifecycle = new ReplicaLifecycle(
                 cluster.peers(), ColdStartMarker.open(config.local().dataPath()));
         this.thread = new ReplicaThread(cluster.failed()::countDown);
-        this.readiness = new StandbyReadiness(cluster.peers(), () -> {
+        var readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
-            Reason.TAKEOVER_FAILED.addTo(found, leader().blocker());
+            Reason.TAKEOVER_FAILED.addTo(found, takeover().blocker());
             Reason.INTERPOSER_INACTIVE.addTo(found, strictModeBlocker());
             Reason.MOOSEFS_OUTDATED.addTo(found, builder.runningTooOldReason(lifecycle));
             Reason.AWAITING_ADOPTION.addTo(found, unmanagedMaster.blocker());
@@ -153,20 +132,24 @@ public final class ReplicaController
                 () -> this.config,
                 lifecycle,
                 thread,
-                store,
+                host,
                 builder,
                 logFetchClient,
-                launcher,
-                this::prepareTakeover,
-                unmanagedMaster,
+                () -> takeover().prepare(),
                 epochUndo,
                 readiness,
                 cluster);
-        this.rollback = new Rollback(lifecycle, thread, store, cluster, knownConnections);
-        var roleChange = new RoleChange(
-                lifecycle, thread, standbyController, unmanagedMaster, epochUndo, virtualIp, knownConnections);
         this.leaderController = new LeaderController(
-                () -> this.config, roleChange, thread, store, launcher, virtualIp, knownConnections, cluster);
+                lifecycle, thread, standbyController, virtualIp, cluster.events(), cluster.network());
+        this.takeover =
+                new Takeover(() -> this.config, host, cluster, lifecycle, thread, standbyController, leaderController);
+        this.rollback = new Rollback(lifecycle, thread, store, cluster, host.connections());
+        this.report = new ReplicaReport(
+                lifecycle,
+                host,
+                builder,
+                readiness,
+                () -> cluster.view().synchronousNodes().contains(self()));
     }
 
     /** Returns the rate limit that all of this node's checkpoint downloads share. */
@@ -179,65 +162,24 @@ public final class ReplicaController
         return rollback;
     }
 
-    /**
-     * Executes {@code mfsha reinit}: starts to build a new replica from the leader. The present one stays in use until
-     * the new one is loaded, so this node can still take over, and keeps storing the leader's changes.
-     */
-    public String reinit(boolean dryRun) throws OperationException {
-        try {
-            return thread.call(Duration.ofSeconds(30), () -> startReinit(dryRun));
-        } catch (IOException e) {
-            throw new OperationException(Failures.message(e));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
-        }
+    /** Returns the executor of {@code mfsha reinit}. */
+    public Reinit reinit() {
+        return new Reinit(lifecycle, thread, standbyController, report, cluster, store.archiveDirectory());
     }
 
-    private String startReinit(boolean dryRun) throws IOException {
-        if (lifecycle.state() instanceof ReplicaState.Serving) {
-            throw new IOException("this node is the leader: run the command when it is a standby");
-        }
-        NodeId leader = leaderForReinit();
-        Standby standby = lifecycle
-                .state()
-                .ifHot()
-                .orElseThrow(() -> new IOException("the replica is already being rebuilt: " + describeBuild()));
-        if (dryRun) {
-            return "The metadata will be downloaded again from " + leader + ", and loaded by a second mfsmaster.\n"
-                    + "The present replica stays in use until then, and is moved to " + store.archiveDirectory() + ".";
-        }
-        standby.markSuperseded();
-        standbyController.reconcile();
-        return "downloading the metadata from " + leader;
+    /** Returns the description of the replica for the status and the heartbeats. */
+    public ReplicaReport report() {
+        return report;
     }
 
-    private NodeId leaderForReinit() throws IOException {
-        Optional<NodeId> leader = cluster.view().get().leader();
-        if (leader.isEmpty() || cluster.peers().leaderPosition().isEmpty()) {
-            throw new IOException("no other node is serving as the leader, so this node keeps its replica");
-        }
-        if (cluster.isPaused()) {
-            throw new IOException("no replica is replaced during a pause: `mfsha status` shows when it ends");
-        }
-        return leader.get();
+    /** Returns the owner of the standby role. */
+    public StandbyController standby() {
+        return standbyController;
     }
 
-    /**
-     * Returns what {@link #reinit} is doing, or an empty string once the new replica is in use. Does not block.
-     *
-     * @throws OperationException if it cannot continue
-     */
-    public String reinitState() throws OperationException {
-        if (lifecycle.state().ifHot().filter(standby -> !standby.isSuperseded()).isPresent()) {
-            return "";
-        }
-        try {
-            NodeId leader = leaderForReinit();
-            String reason = lifecycle.notReadyReason();
-            return reason.isEmpty() ? "waiting for " + leader : reason;
-        } catch (IOException e) {
-            throw new OperationException("the replica was not replaced: " + Failures.message(e));
-        }
+    /** Returns the executor of the change from the standby role to the leader role. */
+    public Takeover takeover() {
+        return takeover;
     }
 
     /** Returns the owner of the leader role. */
@@ -246,26 +188,12 @@ public final class ReplicaController
     }
 
     /**
-     * Prepares a takeover in advance if there is a hot standby. Does nothing while the standby waits to adopt an
-     * unmanaged mfsmaster, which must not be disturbed.
-     */
-    private void prepareTakeover() throws IOException {
-        if (lifecycle
-                .state()
-                .ifHot()
-                .filter(standby -> unmanagedMaster.sourceOf(standby).isEmpty())
-                .isPresent()) {
-            leaderController.prepareForTakeover();
-        }
-    }
-
-    /**
      * Scans the data on disk and starts building a replica from it. Returns when the scan is complete. The node must
      * not vote before then, because other nodes would assume that it has no data.
      *
      * @throws IOException if the scan takes longer than {@link #SCAN_TIMEOUT_MINUTES} minutes
      */
-    public void start() throws IOException {
+    public void start() throws IOException, InterruptedException {
         if (lifecycle.coldStart().isCold()) {
             LOG.log(Level.WARNING, "this host has lost power or crashed: its last changelog entries may be missing");
             cluster.events().post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
@@ -281,13 +209,8 @@ public final class ReplicaController
             }
             standbyController.start();
         });
-        try {
-            if (!scanned.await(SCAN_TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
-                throw new IOException("could not read the newest replica within " + SCAN_TIMEOUT_MINUTES + " minutes");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while scanning the replicas on disk", e);
+        if (!scanned.await(SCAN_TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
+            throw new IOException("could not read the newest replica within " + SCAN_TIMEOUT_MINUTES + " minutes");
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
         var formats = new FormatExaminer(launcher, cluster);
@@ -307,24 +230,9 @@ public final class ReplicaController
             lifecycle.onScanned(epochUndo.withoutInterruptedTakeover(data));
         } catch (IOException e) {
             String reason = "could not use the newest replica on disk: " + e.getMessage();
-            scanFailure = Optional.of(reason);
+            report.onScanFailed(reason);
             LOG.log(Level.ERROR, reason, e);
         }
-    }
-
-    /** Starts following a leader and replicating its data. */
-    public void follow(NodeId leader, Lineage lineage) {
-        standbyController.follow(leader, lineage);
-    }
-
-    /** Handles the loss of contact with the leader. */
-    public void onLeaderLost() {
-        standbyController.onLeaderLost();
-    }
-
-    /** Starts fetching entries from another node, and posts the result to the core; see {@link Action.FetchTail}. */
-    public void fetchTail(NodeId from, Position upTo) {
-        standbyController.fetchTail(from, upTo);
     }
 
     /** Starts to rebuild the standby without its diverged entries; see {@link Action.TruncateLog}. */
@@ -332,15 +240,6 @@ public final class ReplicaController
         thread.run(
                 "discard the diverged changelog entries",
                 () -> standbyController.truncate(new Step.Lost(fromVersion, epoch)));
-    }
-
-    /** Returns the lowest version at which the standby's log can be truncated, which is that of its checkpoint. */
-    public long checkpointVersion() {
-        return lifecycle
-                .state()
-                .ifHot()
-                .map(standby -> standby.replica().checkpointVersion())
-                .orElse(0L);
     }
 
     /** Fsyncs the replicated changelog, on the calling thread. */
@@ -358,53 +257,8 @@ public final class ReplicaController
         return lifecycle.state() instanceof ReplicaState.Hot;
     }
 
-    /**
-     * Returns why this node cannot take over immediately, most important first; empty if it can or is already serving.
-     */
-    public List<Condition> blockers() {
-        return switch (lifecycle.state()) {
-            case ReplicaState.Hot _ -> readiness.blockers();
-            case ReplicaState.Serving _ -> List.of();
-            default -> List.of(new Condition(Reason.NO_REPLICA, describeBuild()));
-        };
-    }
-
-    private String describeBuild() {
-        // A newer mfsmaster can probably replay an entry that an older one has rejected, so it must not be skipped.
-        boolean tooOld = builder.runningTooOldReason(lifecycle).isPresent();
-        return (tooOld
-                                ? Optional.<RejectedEntry>empty()
-                                : store.rejectedEntries().blocking())
-                        .map(entry -> entry.describe() + ", see `mfsha skip-entry --help`; ")
-                        .orElse("")
-                + (lifecycle.state() instanceof ReplicaState.Receiving
-                                && cluster.view().synchronousNodes().contains(self())
-                        ? "it has all acknowledged changes; "
-                        : "")
-                + lifecycle.notReadyReason()
-                + builder.progress().map(progress -> " (" + progress + ")").orElse("")
-                + describeScanFailure();
-    }
-
-    private String describeScanFailure() {
-        if (!(lifecycle.state() instanceof ReplicaState.NoData)
-                || lifecycle.followedLeader().isPresent()) {
-            return "";
-        }
-        return scanFailure
-                .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
-                        + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
-                .orElse("");
-    }
-
     private NodeId self() {
         return new NodeId(config.cluster().self().name());
-    }
-
-    /** Returns how many entries before a version the standby's mfsmaster has yet to replay; 0 without a standby. */
-    public long unreplayedBefore(long version) {
-        long replayed = lifecycle.state().ifHot().map(Standby::replayedVersion).orElse(version);
-        return Math.max(0, version - replayed);
     }
 
     /** Returns the changelog entries that this node's mfsmaster cannot replay. */
@@ -419,25 +273,9 @@ public final class ReplicaController
                 "update the hosts that may read the metadata",
                 () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
-            prepareTakeover();
+            takeover.prepare();
             lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
         });
-    }
-
-    /**
-     * Returns the recent mean time that a reply to a client waited for synchronous standbys, or empty if it was not
-     * measured.
-     */
-    public Optional<Long> meanReplyWaitMicros() {
-        return lifecycle.state().ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
-    }
-
-    /** Returns the state of the recovery after this node's takeover, or empty if this node is not serving. */
-    public Optional<RecoveryReport> recovery() {
-        return lifecycle
-                .state()
-                .ifServing()
-                .map(activeMaster -> new RecoveryReport(activeMaster.takeoverEpoch(), activeMaster.recovery()));
     }
 
     /**
@@ -464,35 +302,6 @@ public final class ReplicaController
         return done;
     }
 
-    /** Returns the address and mount point of each client session in this node's standby. */
-    public List<String> mounts() {
-        return lifecycle.state().ifHot().map(Standby::mounts).orElse(List.of());
-    }
-
-    /** Returns the timestamp of this node's last entry before a version in Unix seconds, or empty if it is unknown. */
-    public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
-        ReplicaState state = lifecycle.state();
-        try {
-            return state
-                    .availableLog()
-                    .readFrom(Math.min(beforeVersion, state.position().version()) - 1)
-                    .stream()
-                    .findFirst()
-                    .map(ChangelogEntry::seconds)
-                    .orElse(OptionalLong.empty());
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not read the last changelog entry", e);
-            return OptionalLong.empty();
-        }
-    }
-
-    /** Returns the {@link MasterRelease#text} of this node's mfsmaster, or an empty string if none has been started. */
-    public String masterVersion() {
-        return builder.runningRelease(lifecycle.state())
-                .map(MasterRelease::text)
-                .orElse("");
-    }
-
     /** Returns whether this node has no data that could become the cluster's metadata. */
     public boolean isBlank() {
         return lifecycle.state() instanceof ReplicaState.NoData
@@ -511,31 +320,6 @@ public final class ReplicaController
                 && unmanagedMaster.hasInstallation();
     }
 
-    /**
-     * Returns the current problems of the serving master, or on a standby those that would affect clients after a
-     * takeover.
-     */
-    public List<Problem> problems() {
-        ReplicaState state = lifecycle.state();
-        List<Problem> problems = new ArrayList<>();
-        state.ifServing().map(ActiveMaster::problems).ifPresent(problems::addAll);
-        state.ifHot().ifPresent(standby -> {
-            standby.problem()
-                    .map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem)
-                    .ifPresent(problems::add);
-            swapProblem(standby).map(ProblemId.STANDBY_SWAPPED::problem).ifPresent(problems::add);
-            standby.master()
-                    .interposerProblem()
-                    .map(ProblemId.INTERPOSER_INACTIVE::problem)
-                    .ifPresent(problems::add);
-        });
-        launcher.interposerVerdict()
-                .problem()
-                .map(ProblemId.CHECK_FAILED::problem)
-                .ifPresent(problems::add);
-        return problems;
-    }
-
     /** Returns why the standby could not keep the promise of strict mode as the leader. */
     private Optional<String> strictModeBlocker() {
         Optional<Standby> inactive = lifecycle.state().ifHot().filter(Standby::lacksInterposer);
@@ -543,19 +327,6 @@ public final class ReplicaController
                 ? Optional.of("SYNCHRONOUS is strict, but its interposer is inactive: solve the problem"
                         + " interposer-inactive, or set SYNCHRONOUS = on and run `mfsha reload` on that node")
                 : Optional.empty();
-    }
-
-    private static Optional<String> swapProblem(Standby standby) {
-        try {
-            return SwapWarning.forStandby(standby.pid(), Path.of("/proc"));
-        } catch (IOException _) {
-            return Optional.empty(); // mfsmaster has just exited, which is reported separately.
-        }
-    }
-
-    /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */
-    public Optional<String> recentTermination() {
-        return leaderController.recentTermination();
     }
 
     /** Returns whether {@link #handle} handles requests with this name. */
@@ -587,7 +358,7 @@ public final class ReplicaController
 
     @Override
     public Optional<Duration> registrationDuration() {
-        return recovery()
+        return report.recovery()
                 .map(RecoveryReport::status)
                 .filter(status -> status.phase() == RecoveryStatus.Phase.REGISTRATION)
                 .map(status -> Duration.ofMillis(status.elapsedMillis()));
@@ -638,7 +409,7 @@ public final class ReplicaController
     /** Stops all mfsmaster processes. The files remain on disk. */
     @Override
     public void close() throws IOException {
-        leaderController.killNow();
+        leaderController.lease().killNow();
         thread.close(() -> {
             standbyController.close();
             switch (lifecycle.state()) {

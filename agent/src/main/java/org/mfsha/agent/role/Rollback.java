@@ -77,13 +77,9 @@ public final class Rollback {
 
     /** Returns the state of the current or latest rollback. While it runs, waits up to a second for a change. */
     @SuppressWarnings("WaitNotInLoop") // The caller polls, because a rollback can take longer than a request may.
-    public synchronized Api.RollbackState state() throws OperationException {
-        try {
-            if (running) {
-                wait(TimeUnit.SECONDS.toMillis(1));
-            }
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
+    public synchronized Api.RollbackState state() throws OperationException, InterruptedException {
+        if (running) {
+            wait(TimeUnit.SECONDS.toMillis(1));
         }
         return new Api.RollbackState(running, succeeded, message);
     }
@@ -123,8 +119,6 @@ public final class Rollback {
             } catch (IOException | RuntimeException e) {
                 LOG.log(Level.ERROR, "the rollback failed", e);
                 report(false, false, Failures.message(e));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // The agent is exiting.
             }
         });
         return new Api.RollbackState(running, succeeded, message);

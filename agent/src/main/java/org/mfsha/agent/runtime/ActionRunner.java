@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.serving.TakeoverRequest;
@@ -67,7 +68,7 @@ final class ActionRunner {
         switch (action) {
             case Action.Send(NodeId to, Message message)
             when message.announcesResignation() && localReplica.isPresent() ->
-                localReplica.get().leader().runWhenStopped(() -> network.accept(to, message));
+                localReplica.get().leader().lease().runWhenStopped(() -> network.accept(to, message));
             case Action.Send(NodeId to, Message message) -> network.accept(to, message);
             case Action.Persist(Action.VoterState voterState, boolean fsyncLogFirst) -> {
                 if (fsyncLogFirst && localReplica.isPresent()) {
@@ -80,16 +81,18 @@ final class ActionRunner {
                 pendingResult.ifPresent(future -> future.complete(result));
                 pendingResult = Optional.empty();
             }
-            case Action.Follow(NodeId leader, Lineage lineage) -> onReplica(replica -> replica.follow(leader, lineage));
-            case Action.LoseLeader _ -> onReplica(ReplicaController::onLeaderLost);
-            case Action.FetchTail(NodeId from, Position upTo) -> onReplica(replica -> replica.fetchTail(from, upTo));
+            case Action.Follow(NodeId leader, Lineage lineage) -> onStandby(standby -> standby.follow(leader, lineage));
+            case Action.LoseLeader _ -> onStandby(StandbyController::onLeaderLost);
+            case Action.FetchTail(NodeId from, Position upTo) -> onStandby(standby -> standby.fetchTail(from, upTo));
             case Action.TruncateLog(long from, long epoch) -> onReplica(replica -> replica.truncateLog(from, epoch));
             case Action.StartServing(Lineage lineage, long until, boolean complete) ->
-                onLeader(leader -> leader.startServing(new TakeoverRequest(
-                        lineage, until, complete, takeoverTimer.startedAtMillis(), takeoverTimer.phases())));
-            case Action.ExtendLease(long until) -> onLeader(leader -> leader.extendLease(until));
+                onReplica(replica -> replica.takeover()
+                        .start(new TakeoverRequest(
+                                lineage, until, complete, takeoverTimer.startedAtMillis(), takeoverTimer.phases())));
+            case Action.ExtendLease(long until) ->
+                onLeader(leader -> leader.lease().extendLease(until));
             case Action.ShortenLease(long epoch, long serial, long until) ->
-                onLeader(leader -> leader.shortenLease(epoch, serial, until));
+                onLeader(leader -> leader.lease().shortenLease(epoch, serial, until));
             case Action.Suspend _ -> onLeader(LeaderController::suspend);
             case Action.Resume(long until) -> onLeader(leader -> leader.resume(until));
             case Action.BumpEpoch(Lineage lineage) -> onLeader(leader -> leader.bumpEpoch(lineage));
@@ -99,7 +102,8 @@ final class ActionRunner {
             case Action.Undrain _ -> onLeader(LeaderController::undrain);
             case Action.AwaitAcks(long _, Set<NodeId> standbys) -> onLeader(leader -> leader.awaitAcks(standbys));
             case Action.Salvage(long epoch) -> onLeader(leader -> leader.salvage(epoch));
-            case Action.KillMaster(long _, String reason) -> onLeader(leader -> leader.killHungMaster(reason));
+            case Action.KillMaster(long _, String reason) ->
+                onLeader(leader -> leader.lease().killHungMaster(reason));
             case Action.StopServing(long _, String reason) -> onLeader(leader -> leader.stopServing(reason));
         }
     }
@@ -108,6 +112,10 @@ final class ActionRunner {
     private void onReplica(Consumer<ReplicaController> action) {
         lastLogged = "";
         localReplica.ifPresent(action);
+    }
+
+    private void onStandby(Consumer<StandbyController> action) {
+        onReplica(replica -> action.accept(replica.standby()));
     }
 
     private void onLeader(Consumer<LeaderController> action) {

@@ -42,6 +42,7 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
@@ -102,7 +103,7 @@ public final class Agent implements AutoCloseable {
     private Optional<ControlServer> control = Optional.empty();
     private final ScheduledExecutorService timer = Workers.scheduler("timer");
 
-    private Agent(Config config, KeyRing keys, InstanceLock lock) throws IOException {
+    private Agent(Config config, KeyRing keys, InstanceLock lock) throws IOException, InterruptedException {
         this.config = config;
         this.lock = lock;
         Path dataPath = config.local().dataPath();
@@ -128,7 +129,7 @@ public final class Agent implements AutoCloseable {
                 new DeletionEnvironment(members, view, network),
                 Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 BootClock.nanos());
-        dispatcher.setDeletionRecord(deletions);
+        dispatcher.setDeletionProtocol(deletions);
         var events = new EventQueue();
         this.cluster = new Cluster(
                 members,
@@ -145,15 +146,13 @@ public final class Agent implements AutoCloseable {
 
         this.readiness = new ReadinessMonitor(
                 cluster, new SettingsSync(cluster, this::reconfigure, this::nodeProblems), disk::writeTime);
-        boolean hasReplica = config.cluster().self().kind().hasReplica();
-        Optional<Candidate> candidate = hasReplica
-                ? Optional.of(new Candidate(
-                        members.config(), // The membership in the file may be outdated.
-                        cluster,
-                        connections,
-                        readiness,
-                        voterState.accepted().records().isEmpty()))
-                : Optional.empty();
+        Optional<Candidate> candidate = Optional.empty();
+        if (config.cluster().self().kind().hasReplica()) {
+            Config current = members.config(); // The membership in the file may be outdated.
+            var host = CandidateHost.open(
+                    current, connections, voterState.accepted().records().isEmpty());
+            candidate = Optional.of(new Candidate(current, host, cluster, readiness));
+        }
         this.node = candidate.isPresent() ? candidate.get() : new Witness(config, cluster, readiness);
         Optional<ReplicaController> replica = candidate.map(Candidate::replica);
         this.systemd = new SystemdNotifier(
@@ -206,7 +205,7 @@ public final class Agent implements AutoCloseable {
      *
      * @throws IOException if it cannot start; the message states the cause and the remedy
      */
-    public static Agent start(Config config) throws IOException {
+    public static Agent start(Config config) throws IOException, InterruptedException {
         InstanceLock lock = InstanceLock.acquire(config.local().dataPath());
         try {
             var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
@@ -218,19 +217,15 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private void checkSettingsChange(ElectionSettings settings, VoterState voterState) throws IOException {
-        try {
-            ElectionSettingsChange.check(
-                    new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
-                    settings,
-                    config.value(Key.DRIFT_MARGIN_MILLIS),
-                    voterState,
-                    config.cluster().isExternal(),
-                    Thread::sleep);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted during startup", e);
-        }
+    private void checkSettingsChange(ElectionSettings settings, VoterState voterState)
+            throws IOException, InterruptedException {
+        ElectionSettingsChange.check(
+                new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
+                settings,
+                config.value(Key.DRIFT_MARGIN_MILLIS),
+                voterState,
+                config.cluster().isExternal(),
+                Thread::sleep);
     }
 
     private ElectionStateMachine createStateMachine(VoterState voterState) {
@@ -265,7 +260,7 @@ public final class Agent implements AutoCloseable {
         return new NodeId(config.cluster().self().name());
     }
 
-    private void run() throws IOException {
+    private void run() throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
         node.start(operations::handleForwarded);
         inSyncWriter.start();

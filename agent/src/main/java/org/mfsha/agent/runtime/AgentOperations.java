@@ -163,7 +163,7 @@ final class AgentOperations {
     }
 
     /** Two nodes that each consider the other preferred would switch over to each other forever. */
-    private void requireSamePriorities(NodeId target) throws OperationException {
+    private void requireSamePriorities(NodeId target) throws OperationException, InterruptedException {
         List<String> local = cluster.members().cluster().candidates().stream()
                 .map(Node::name)
                 .toList();
@@ -195,7 +195,7 @@ final class AgentOperations {
                                         + "over; start this agent again, then run `mfsha resume` to end the pause"
                                 : "shutting down without a new leader: no standby could take over");
             }
-        } catch (OperationException e) {
+        } catch (OperationException | InterruptedException e) {
             LOG.log(Level.WARNING, "shutting down although mfsmaster may still be serving: {0}", e.getMessage());
         }
     }

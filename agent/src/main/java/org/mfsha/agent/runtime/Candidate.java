@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.hooks.HookService;
@@ -28,11 +27,8 @@ import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
@@ -47,14 +43,15 @@ import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.replication.upkeep.OutdatedFilesMonitor;
 import org.mfsha.agent.role.ChartsSync;
 import org.mfsha.agent.role.ReplicaController;
+import org.mfsha.agent.role.ReplicaReport;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.storage.Dissolution;
-import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -86,21 +83,15 @@ final class Candidate implements LocalNode {
     private final ConfigSync configSync;
     private final ChartsSync charts;
     private final VerificationLog verifications;
+    private final Verifier verifier;
     private final VerifyService verifyService;
     private final ArchiveService archiveService;
     private final HookService hooks;
     private final HeartbeatBuilder heartbeat;
     private volatile List<StreamServer> requestServers = List.of();
 
-    /**
-     * Creates the components without starting them, and cleans up after the previous agent process.
-     *
-     * @param connections the known client connections of the leader
-     * @param newMember whether this node has never accepted an epoch
-     */
-    Candidate(
-            Config config, Cluster cluster, KnownConnections connections, ReadinessMonitor readiness, boolean newMember)
-            throws IOException {
+    /** Connects the components without starting them. */
+    Candidate(Config config, CandidateHost host, Cluster cluster, ReadinessMonitor readiness) throws IOException {
         this.config = config;
         this.cluster = cluster;
         this.readiness = readiness;
@@ -109,19 +100,13 @@ final class Candidate implements LocalNode {
         this.maintenance = Maintenance.open(
                 dataPath.resolve("maintenance"), config.cluster().self().name());
         this.dissolution = new Dissolution(dataPath);
-        this.unmanagedMaster = new UnmanagedMaster(config);
-        var launcher = new MasterLauncher(
-                config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
-        var store = new ReplicaDirStore(dataPath, launcher.ownership());
-        unmanagedMaster.detect(store, newMember);
+        this.unmanagedMaster = host.unmanagedMaster();
+        this.virtualIp = host.virtualIp();
+        MasterLauncher launcher = host.launcher();
         this.outdatedFiles = new OutdatedFilesMonitor(
                 config.master().dataPath(),
                 unmanagedMaster::mayImportData,
                 config.cluster().isExternal());
-        cleanUpPreviousRun(launcher);
-        this.virtualIp = VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
-        virtualIp.allowMetaloggers(config.metadataReaders());
-        virtualIp.restrictLocalUsers(store.masterUid());
         this.clientPaths = new ClientPathMonitor(cluster, virtualIp);
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
@@ -131,17 +116,15 @@ final class Candidate implements LocalNode {
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 unmanagedMaster::isRunning);
-        this.replica = new ReplicaController(
-                config, store, launcher, virtualIp, connections, unmanagedMaster, cluster, this::conditions);
+        this.replica = new ReplicaController(config, host, cluster, this::conditions);
         this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
         this.charts = new ChartsSync(cluster, launcher, replica, unmanagedMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
-        var verifier = new Verifier(store, launcher, progress, replica.downloadLimit());
-        verifier.deleteStaleWorkDirs();
+        this.verifier = new Verifier(host.store(), launcher, progress, replica.downloadLimit());
         this.verifyService = new VerifyService(
                 replica, verifier::verify, verifications, Duration.ofHours(config.value(Key.VERIFY_HOURS)), progress);
-        this.archiveService = new ArchiveService(replica, store, config);
+        this.archiveService = new ArchiveService(replica, host.store(), config);
         this.hooks = new HookService(
                 config.value(Key.HOOKS_PATH),
                 Duration.ofSeconds(config.value(Key.HOOK_TIMEOUT_SECONDS)),
@@ -182,22 +165,9 @@ final class Candidate implements LocalNode {
         return cluster.view().get().leaseUntil().orElse(0L);
     }
 
-    /**
-     * Cleans up after a crash. If only the agent died, its guard may still run for a moment. If both died, the virtual
-     * IP may still be on the interface.
-     */
-    private static void cleanUpPreviousRun(MasterLauncher launcher) throws IOException {
-        try {
-            launcher.awaitOrphanExit();
-            launcher.removeStaleVirtualIp();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted during startup", e);
-        }
-    }
-
     @Override
-    public void start(StreamHandler operations) throws IOException {
+    public void start(StreamHandler operations) throws IOException, InterruptedException {
+        verifier.deleteStaleWorkDirs();
         charts.update(); // Before the first standby, which may take over at once.
         outdatedFiles.start();
         replica.start();
@@ -234,15 +204,11 @@ final class Candidate implements LocalNode {
         Workers.startOptional("virtual-ip-monitor", Workers.Priority.INHERITED, this::monitorVirtualIp);
     }
 
-    private void monitorVirtualIp() {
-        try {
-            while (cluster.failed().getCount() > 0) {
-                virtualIpMonitor.check(cluster.failed());
-                cluster.events().selfChanged();
-                virtualIpMonitor.listen(VIRTUAL_IP_CHECK_INTERVAL, cluster.failed());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void monitorVirtualIp() throws InterruptedException {
+        while (cluster.failed().getCount() > 0) {
+            virtualIpMonitor.check(cluster.failed());
+            cluster.events().selfChanged();
+            virtualIpMonitor.listen(VIRTUAL_IP_CHECK_INTERVAL, cluster.failed());
         }
     }
 
@@ -255,7 +221,7 @@ final class Candidate implements LocalNode {
                         cluster,
                         unmanagedMaster,
                         outdatedFiles,
-                        replica::blockers,
+                        replica.report()::blockers,
                         configSync,
                         failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
@@ -263,8 +229,8 @@ final class Candidate implements LocalNode {
                 new NewClusterOperation(cluster, configSync, () -> lastEntryTimeSeconds(Long.MAX_VALUE), this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
-        operations.add(Api.REINIT, (request, _) -> replica.reinit(request.dryRun()));
-        operations.add(Api.REINIT_STATE, (_, _) -> replica.reinitState());
+        operations.add(Api.REINIT, (request, _) -> replica.reinit().start(request.dryRun()));
+        operations.add(Api.REINIT_STATE, (_, _) -> replica.reinit().state());
         operations.add(Api.ROLLBACK_PREVIEW, (_, _) -> replica.rollback().preview());
         operations.add(Api.ROLLBACK, (request, _) -> replica.rollback().start(request));
         operations.add(Api.ROLLBACK_STATE, (_, _) -> replica.rollback().state());
@@ -273,13 +239,11 @@ final class Candidate implements LocalNode {
         operations.add(Api.SKIP_NEXT_ENTRY, skip::skipNext);
     }
 
-    private String applyConfig(boolean dryRun) throws OperationException {
+    private String applyConfig(boolean dryRun) throws OperationException, InterruptedException {
         try {
             return configSync.apply(dryRun);
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
         }
     }
 
@@ -293,7 +257,7 @@ final class Candidate implements LocalNode {
         return readiness.report(
                 Optional.of(configSync),
                 virtualIpMonitor.hardwareAddresses(),
-                replica.recentTermination().orElse(""));
+                replica.leader().lease().recentTermination().orElse(""));
     }
 
     @Override
@@ -337,7 +301,7 @@ final class Candidate implements LocalNode {
                         virtualIpMonitor.problem().stream().toList(),
                         configSync.problems(),
                         unmanagedMaster.problem().stream().toList(),
-                        replica.problems(),
+                        replica.report().problems(),
                         verifyService.problems(),
                         archiveService.problems(),
                         outdatedFiles.problem().stream().toList(),
@@ -350,7 +314,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public String notReadyReason() {
-        return replica.blockers().stream().map(Condition::message).collect(Collectors.joining("; "));
+        return replica.report().blockers().stream().map(Condition::message).collect(Collectors.joining("; "));
     }
 
     @Override
@@ -359,28 +323,8 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public List<String> mounts() {
-        return replica.mounts();
-    }
-
-    @Override
-    public OptionalLong lastEntryTimeSeconds(long beforeVersion) {
-        return replica.lastEntryTimeSeconds(beforeVersion);
-    }
-
-    @Override
-    public long checkpointVersion() {
-        return replica.checkpointVersion();
-    }
-
-    @Override
-    public Optional<RecoveryReport> recovery() {
-        return replica.recovery();
-    }
-
-    @Override
-    public Optional<Long> meanReplyWaitMicros() {
-        return replica.meanReplyWaitMicros();
+    public Optional<ReplicaReport> report() {
+        return Optional.of(replica.report());
     }
 
     @Override

@@ -45,7 +45,7 @@ public final class DaemonProcess implements Daemon {
         }
     }
 
-    private Agent startAgent(Config config) throws IOException {
+    private Agent startAgent(Config config) throws IOException, InterruptedException {
         runWarmup(STARTUP_ELECTIONS);
         for (String failure : ProcessProtection.apply()) {
             LOG.log(Level.WARNING, "continuing without full process protection: {0}", failure);
@@ -82,7 +82,7 @@ public final class DaemonProcess implements Daemon {
         JitWarmup.run(elections);
     }
 
-    private static void close(Agent agent) {
+    private static void close(Agent agent) throws InterruptedException {
         try {
             agent.close();
         } catch (IOException e) {

@@ -106,15 +106,16 @@ final class HeartbeatBuilder {
                 blockers.stream().map(Condition::message).collect(Collectors.joining("; ")),
                 virtualIpMonitor.map(VirtualIpMonitor::isAssignedWithLink).orElse(false),
                 virtualIpMonitor.map(VirtualIpMonitor::hardwareAddress).orElse(""),
-                replica.map(ReplicaController::masterVersion).orElse(""),
+                replica.map(local -> local.report().masterVersion()).orElse(""),
                 ports,
                 System.currentTimeMillis(),
                 current.leaseUntil()
                         .map(until -> Math.max(0, until - now) / 1_000_000)
                         .orElse(0L),
                 localTakeover(),
-                replica.map(local -> local.unreplayedBefore(
-                                current.localStatus().position().version()))
+                replica.map(local -> local.report()
+                                .unreplayedBefore(
+                                        current.localStatus().position().version()))
                         .orElse(0L),
                 blockers.isEmpty() ? "" : RecordJson.label(blockers.getFirst().reason()));
     }
@@ -128,7 +129,7 @@ final class HeartbeatBuilder {
         }
         Reason.MAINTENANCE.addTo(found, maintenanceReason);
         replica.stream()
-                .flatMap(local -> local.blockers().stream())
+                .flatMap(local -> local.report().blockers().stream())
                 .filter(blocker -> blocker.reason() != Reason.MAINTENANCE)
                 .findFirst()
                 .ifPresentOrElse(found::add, () -> Reason.ENTRIES_MISSING.addTo(found, ineligible));

@@ -59,15 +59,11 @@ final class InSyncWriter {
         }
     }
 
-    private void run() {
-        try {
-            while (true) {
-                boolean _ = changed.tryAcquire(disk.secondsUntilNextTest(), TimeUnit.SECONDS);
-                changed.drainPermits();
-                disk.measure(() -> file.save(latest));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void run() throws InterruptedException {
+        while (true) {
+            boolean _ = changed.tryAcquire(disk.secondsUntilNextTest(), TimeUnit.SECONDS);
+            changed.drainPermits();
+            disk.measure(() -> file.save(latest));
         }
     }
 }

@@ -19,6 +19,7 @@ import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.role.ReplicaReport;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.election.Coordinator;
 
@@ -33,7 +34,7 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
      *
      * @param operations handles the operations that other nodes forward
      */
-    void start(StreamHandler operations) throws IOException;
+    void start(StreamHandler operations) throws IOException, InterruptedException;
 
     /** Starts the readiness checks and the other background tasks. Called when the core is running. */
     void startBackgroundTasks();
@@ -76,27 +77,28 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
 
     @Override
     default List<String> mounts() {
-        return List.of();
+        return report().map(ReplicaReport::mounts).orElse(List.of());
     }
 
     @Override
     default OptionalLong lastEntryTimeSeconds(long beforeVersion) {
-        return OptionalLong.empty();
+        return report().map(replica -> replica.lastEntryTimeSeconds(beforeVersion))
+                .orElse(OptionalLong.empty());
     }
 
     @Override
     default long checkpointVersion() {
-        return 0;
+        return report().map(ReplicaReport::checkpointVersion).orElse(0L);
     }
 
     /** Returns the state of the recovery after this node's takeover. */
     default Optional<RecoveryReport> recovery() {
-        return Optional.empty();
+        return report().flatMap(ReplicaReport::recovery);
     }
 
     /** Returns how long this node's clients wait for synchronous standbys. */
     default Optional<Long> meanReplyWaitMicros() {
-        return Optional.empty();
+        return report().flatMap(ReplicaReport::meanReplyWaitMicros);
     }
 
     default Optional<ArchiveStatus> archiveStatus() {
@@ -131,6 +133,11 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
     }
 
     default Optional<HookService> hooks() {
+        return Optional.empty();
+    }
+
+    /** Returns the description of the replica; empty on a witness. */
+    default Optional<ReplicaReport> report() {
         return Optional.empty();
     }
 }

@@ -61,35 +61,31 @@ final class LostHostReset {
     }
 
     /** Runs until the agent fails. */
-    void run(Cluster cluster, KnownConnections known) {
+    void run(Cluster cluster, KnownConnections known) throws InterruptedException {
         Set<InetAddress> chunkservers = new HashSet<>(); // A new leader no longer lists a lost one.
         Set<InetAddress> lost = Set.of();
-        try {
-            while (!cluster.failed()
-                    .await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                known.to(masterPort).stream()
-                        .map(connection -> connection.client().getAddress())
-                        .filter(cluster.members().cluster()::hasNodeAt)
-                        .forEach(chunkservers::add);
-                cluster.chunkservers().all().forEach(server -> dataPorts.add(server.port()));
-                lost = lostAddresses(cluster).stream()
-                        .filter(chunkservers::contains)
-                        .filter(host -> isSilent(new InetSocketAddress(
-                                host, cluster.members().cluster().agentPort())))
-                        .flatMap(cluster.chunkservers()::addressesOf)
-                        .collect(Collectors.toSet());
-                try {
-                    resetConnections(lost);
-                } catch (IOException e) {
-                    LOG.log(
-                            Level.WARNING,
-                            "could not reset the connections with a lost chunkserver, so writes may wait for 80 s: {0}",
-                            e.getMessage());
-                    var _ = cluster.failed().await(WATCH_MILLIS, TimeUnit.MILLISECONDS);
-                }
+        while (!cluster.failed()
+                .await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            known.to(masterPort).stream()
+                    .map(connection -> connection.client().getAddress())
+                    .filter(cluster.members().cluster()::hasNodeAt)
+                    .forEach(chunkservers::add);
+            cluster.chunkservers().all().forEach(server -> dataPorts.add(server.port()));
+            lost = lostAddresses(cluster).stream()
+                    .filter(chunkservers::contains)
+                    .filter(host -> isSilent(new InetSocketAddress(
+                            host, cluster.members().cluster().agentPort())))
+                    .flatMap(cluster.chunkservers()::addressesOf)
+                    .collect(Collectors.toSet());
+            try {
+                resetConnections(lost);
+            } catch (IOException e) {
+                LOG.log(
+                        Level.WARNING,
+                        "could not reset the connections with a lost chunkserver, so writes may wait for 80 s: {0}",
+                        e.getMessage());
+                var _ = cluster.failed().await(WATCH_MILLIS, TimeUnit.MILLISECONDS);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

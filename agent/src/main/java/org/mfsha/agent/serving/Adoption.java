@@ -188,7 +188,7 @@ public final class Adoption {
     }
 
     /** Stopping the unit waits until systemd has noticed the kill, which it records as a failure. */
-    private static void clearFailure(String unit) {
+    private static void clearFailure(String unit) throws InterruptedException {
         try {
             Process systemctl = new ProcessBuilder(
                             "sh",
@@ -208,15 +208,15 @@ public final class Adoption {
                     "could not clear the state of {0}; run `systemctl reset-failed`: {1}",
                     unit,
                     e.getMessage());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
-    private void awaitExit(Optional<String> unit) {
+    private void awaitExit(Optional<String> unit) throws InterruptedException {
         try {
             master.awaitExit(EXIT_TIMEOUT);
-            unit.ifPresent(Adoption::clearFailure);
+            if (unit.isPresent()) {
+                clearFailure(unit.get());
+            }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the unmanaged mfsmaster was killed but has not exited: {0}", e.getMessage());
         }

@@ -71,19 +71,15 @@ final class ChangelogTailer implements AutoCloseable {
         return tailer;
     }
 
-    private void run() {
-        try {
-            Duration interval = POLL_INTERVAL;
-            long before = leaderLog.nextVersion();
-            while (!closed.await(interval.toNanos(), TimeUnit.NANOSECONDS) && poll().isEmpty()) {
-                long after = leaderLog.nextVersion();
-                interval = after == before
-                        ? Collections.min(List.of(interval.plus(POLL_INTERVAL_STEP), MAX_POLL_INTERVAL))
-                        : POLL_INTERVAL;
-                before = after;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private void run() throws InterruptedException {
+        Duration interval = POLL_INTERVAL;
+        long before = leaderLog.nextVersion();
+        while (!closed.await(interval.toNanos(), TimeUnit.NANOSECONDS) && poll().isEmpty()) {
+            long after = leaderLog.nextVersion();
+            interval = after == before
+                    ? Collections.min(List.of(interval.plus(POLL_INTERVAL_STEP), MAX_POLL_INTERVAL))
+                    : POLL_INTERVAL;
+            before = after;
         }
     }
 

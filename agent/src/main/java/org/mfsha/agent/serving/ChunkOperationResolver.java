@@ -152,7 +152,7 @@ public final class ChunkOperationResolver {
             throws InterruptedException {
         long deadline = BootClock.nanos() + limit.toNanos();
         var search = new FutureTask<>(() -> check.resolve(source));
-        Thread thread = Workers.start("search-chunks", search);
+        Thread thread = Workers.start("search-chunks", search::run);
         try {
             while (true) {
                 try {

@@ -49,14 +49,10 @@ final class ChunkserverWakeup {
      * the latch is released. Failures are retried at growing intervals, because the network may return later than the
      * nodes after a power failure.
      */
-    void runUntil(CountDownLatch closed) {
-        try {
-            long delayMillis = FIRST_DELAY_MILLIS;
-            while (!closed.await(delayMillis, TimeUnit.MILLISECONDS) && !wakeAbsent()) {
-                delayMillis = Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    void runUntil(CountDownLatch closed) throws InterruptedException {
+        long delayMillis = FIRST_DELAY_MILLIS;
+        while (!closed.await(delayMillis, TimeUnit.MILLISECONDS) && !wakeAbsent()) {
+            delayMillis = Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
         }
     }
 

@@ -107,32 +107,28 @@ final class ConnectionMonitor {
     }
 
     /** Runs until the latch is released. */
-    void runUntil(CountDownLatch closed) {
-        try {
-            long linkCheckDue = BootClock.nanos();
-            long intervalMillis;
-            do {
-                RecoveryStatus status = recovery.status();
-                // Listing the connections takes milliseconds, and they rarely change in the middle of a long
-                // registration.
-                boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
-                intervalMillis =
-                        status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
-                intervalMillis += status.active() ? knownConnections.all().size() / CONNECTIONS_PER_MILLI : 0;
-                retries.run(
-                        "could not update the list of client connections, so "
-                                + "clients would be slow to notice a takeover",
-                        this::broadcastNow);
-                wasRecovering = status.active();
-                if (BootClock.nanos() >= linkCheckDue) {
-                    linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
-                    retries.run("could not check whether clients can reach this node", this::reportIsolation);
-                    retries.run("could not check whether chunkservers are connected", this::checkChunkservers);
-                }
-            } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    void runUntil(CountDownLatch closed) throws InterruptedException {
+        long linkCheckDue = BootClock.nanos();
+        long intervalMillis;
+        do {
+            RecoveryStatus status = recovery.status();
+            // Listing the connections takes milliseconds, and they rarely change in the middle of a long
+            // registration.
+            boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
+            intervalMillis =
+                    status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
+            intervalMillis += status.active() ? knownConnections.all().size() / CONNECTIONS_PER_MILLI : 0;
+            retries.run(
+                    "could not update the list of client connections, so "
+                            + "clients would be slow to notice a takeover",
+                    this::broadcastNow);
+            wasRecovering = status.active();
+            if (BootClock.nanos() >= linkCheckDue) {
+                linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
+                retries.run("could not check whether clients can reach this node", this::reportIsolation);
+                retries.run("could not check whether chunkservers are connected", this::checkChunkservers);
+            }
+        } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
     }
 
     private void checkChunkservers() throws IOException {

@@ -107,7 +107,7 @@ final class DiskReserve {
      * Runs {@link #check} periodically until this node stops serving. Unused preallocated blocks are freed when the
      * files are deleted.
      */
-    void runUntil(CountDownLatch stopped) {
+    void runUntil(CountDownLatch stopped) throws InterruptedException {
         try {
             while (!stopped.await(
                     (problem().isEmpty() ? CHECK_INTERVAL : CHECK_INTERVAL_AFTER_FAILURE).toNanos(),
@@ -117,8 +117,6 @@ final class DiskReserve {
             for (GrowingFile file : files) {
                 file.close();
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } catch (LinuxException e) {
             LOG.log(
                     Level.WARNING,

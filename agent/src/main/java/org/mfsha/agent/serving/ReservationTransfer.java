@@ -96,7 +96,7 @@ public final class ReservationTransfer {
                 return AppendReservations.readFrom(in);
             }
         });
-        Workers.start("fetch-reservations", task);
+        Workers.start("fetch-reservations", task::run);
         return task;
     }
 

@@ -80,12 +80,8 @@ final class RetryUntilDone {
 
     private void start(Duration delay, ProblemId id, String problem, Attempt attempt) {
         Workers.startVirtual("retry", () -> {
-            try {
-                if (!stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
-                    run(id, problem, attempt);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            if (!stopped.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
+                run(id, problem, attempt);
             }
         });
     }

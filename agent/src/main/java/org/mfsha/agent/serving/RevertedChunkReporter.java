@@ -44,17 +44,13 @@ final class RevertedChunkReporter {
     }
 
     /** Runs until the latch is released, and then reports the last chunks. */
-    void runUntil(CountDownLatch closed) {
-        try {
-            for (boolean last = false; !last; ) {
-                last = closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-                Set<Long> chunks = serving.master().takeRevertedChunks();
-                if (!chunks.isEmpty()) {
-                    report(chunks);
-                }
+    void runUntil(CountDownLatch closed) throws InterruptedException {
+        for (boolean last = false; !last; ) {
+            last = closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            Set<Long> chunks = serving.master().takeRevertedChunks();
+            if (!chunks.isEmpty()) {
+                report(chunks);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

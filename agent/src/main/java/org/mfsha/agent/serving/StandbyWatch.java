@@ -45,25 +45,21 @@ final class StandbyWatch {
     }
 
     /** Runs until this node stops serving. */
-    void run() {
-        try {
-            while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                Set<NodeId> candidates = otherCandidates();
-                Set<NodeId> hot = candidates.stream()
-                        .filter(node -> cluster.peers()
-                                .of(node)
-                                .filter(seen -> seen.status().hot())
-                                .isPresent())
-                        .collect(Collectors.toSet());
-                sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
-                for (NodeId standby : candidates) {
-                    if (sync.needsAcks() && subscribed.add(standby)) {
-                        Workers.start("acks-" + standby, () -> keepSubscribed(standby));
-                    }
+    void run() throws InterruptedException {
+        while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            Set<NodeId> candidates = otherCandidates();
+            Set<NodeId> hot = candidates.stream()
+                    .filter(node -> cluster.peers()
+                            .of(node)
+                            .filter(seen -> seen.status().hot())
+                            .isPresent())
+                    .collect(Collectors.toSet());
+            sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
+            for (NodeId standby : candidates) {
+                if (sync.needsAcks() && subscribed.add(standby)) {
+                    Workers.start("acks-" + standby, () -> keepSubscribed(standby));
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -84,7 +80,7 @@ final class StandbyWatch {
         return closed.getCount() > 0 && sync.needsAcks();
     }
 
-    private void keepSubscribed(NodeId standby) {
+    private void keepSubscribed(NodeId standby) throws InterruptedException {
         try {
             while (needsAcks() && otherCandidates().contains(standby)) {
                 if (!runSubscription(standby)) {
@@ -92,8 +88,6 @@ final class StandbyWatch {
                     boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } finally {
             sync.onDisconnected(standby);
             subscribed.remove(standby);

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,13 +17,13 @@ import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.role.LocalReplica;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 
@@ -125,6 +126,24 @@ public record TakeoverRequest(
     }
 
     /**
+     * Returns what this kind of takeover proves about the previous master.
+     *
+     * @param adoption present if the takeover has replaced an unmanaged mfsmaster
+     * @param history returns the takeover that started an epoch
+     */
+    public Set<Evidence> evidence(Optional<Adoption.Result> adoption, LongFunction<Optional<TakeoverRecord>> history) {
+        Optional<Boolean> drained = adoption.map(Adoption.Result::drained);
+        Set<Evidence> evidence = EnumSet.noneOf(Evidence.class);
+        if (drained.orElse(hasAllAcked)) {
+            evidence.add(Evidence.CHANGELOG_COMPLETE);
+        }
+        if (drained.orElseGet(() -> areAllChangesAnswered(history))) {
+            evidence.add(Evidence.REPLIES_DELIVERED);
+        }
+        return evidence;
+    }
+
+    /**
      * Returns whether clients have received the replies to all changes in the changelog, so that they will resend none
      * of these requests.
      *
@@ -133,7 +152,7 @@ public record TakeoverRequest(
      *
      * @param history returns the takeover that started an epoch
      */
-    public boolean areAllChangesAnswered(LongFunction<Optional<TakeoverRecord>> history) {
+    private boolean areAllChangesAnswered(LongFunction<Optional<TakeoverRecord>> history) {
         return reason() == EpochRecord.Reason.SWITCHOVER
                 && lineage.beforeLatestLog()
                         .latestLogStart()
@@ -144,7 +163,7 @@ public record TakeoverRequest(
     }
 
     /** Returns the last known state of the previous leader, for the recovery. */
-    public Recovery.Predecessor predecessor(
+    public Recovery.FormerPeers formerPeers(
             ClusterConfig cluster, KnownConnections known, KnownChunkservers chunkservers, MasterPorts ports) {
         boolean hostMayBeDown = reason() == EpochRecord.Reason.LEASE_LOST || reason() == EpochRecord.Reason.FORCED;
         String previous = previousLeader().orElse("");
@@ -155,7 +174,7 @@ public record TakeoverRequest(
                 .flatMap(chunkservers::addressesOf)
                 .map(InetAddress::getHostAddress)
                 .collect(Collectors.toSet());
-        return new Recovery.Predecessor(
+        return new Recovery.FormerPeers(
                 known.to(ports.chunkservers()), known.to(ports.clients()), lostHost, known.outage());
     }
 
@@ -166,7 +185,7 @@ public record TakeoverRequest(
      * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
      * @param unverifiedChunks the number of {@link org.mfsha.moosefs.takeover.commands.ChunkResolution#unverified}
      *     operations
-     * @param coldStart see {@link LocalReplica#isColdStart}
+     * @param coldStart whether the host has lost power or crashed since this node last served or followed a leader
      */
     public TakeoverRecord toRecord(
             Optional<Adoption.Result> adoption,

@@ -50,6 +50,20 @@ public final class Workers {
         }
     }
 
+    /** The body of a thread. */
+    public interface Task {
+        /** Runs the task. It may block. */
+        void run() throws InterruptedException;
+
+        private void runUntilInterrupted() {
+            try {
+                run();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // An interrupt is a request to stop, and not a failure.
+            }
+        }
+    }
+
     /** A task for {@link #startPeriodic}. */
     public interface PeriodicTask {
         /** Runs the task once, and returns whether it has succeeded. It may block. */
@@ -62,16 +76,12 @@ public final class Workers {
     private Workers() {}
 
     /** Starts a platform thread that runs a task until it returns, and restarts it with a backoff if it fails. */
-    public static Thread startOptional(String name, Priority priority, Runnable task) {
+    public static Thread startOptional(String name, Priority priority, Task task) {
         return start(name, priority, () -> {
-            try {
-                for (long millis = FIRST_RESTART_DELAY.toMillis();
-                        !runOptional(task);
-                        millis = Math.min(2 * millis, MAX_RESTART_DELAY.toMillis())) {
-                    Thread.sleep(millis);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            for (long millis = FIRST_RESTART_DELAY.toMillis();
+                    !runOptional(task::runUntilInterrupted);
+                    millis = Math.min(2 * millis, MAX_RESTART_DELAY.toMillis())) {
+                Thread.sleep(millis);
             }
         });
     }
@@ -93,25 +103,25 @@ public final class Workers {
     }
 
     /** Starts a platform thread. */
-    public static Thread start(String name, Runnable task) {
+    public static Thread start(String name, Task task) {
         return start(name, Priority.INHERITED, task);
     }
 
     /** Starts a platform thread with the given priority. */
-    public static Thread start(String name, Priority priority, Runnable task) {
-        Thread thread = factory(name, priority).newThread(task);
+    public static Thread start(String name, Priority priority, Task task) {
+        Thread thread = factory(name, priority).newThread(task::runUntilInterrupted);
         thread.start();
         return thread;
     }
 
     /** Creates a platform thread without starting it. */
-    public static Thread unstarted(String name, Runnable task) {
-        return factory(name, Priority.INHERITED).newThread(task);
+    public static Thread unstarted(String name, Task task) {
+        return factory(name, Priority.INHERITED).newThread(task::runUntilInterrupted);
     }
 
     /** Starts a virtual thread. */
-    public static Thread startVirtual(String name, Runnable task) {
-        return Thread.ofVirtual().name(name).start(task);
+    public static Thread startVirtual(String name, Task task) {
+        return Thread.ofVirtual().name(name).start(task::runUntilInterrupted);
     }
 
     /**
@@ -120,13 +130,9 @@ public final class Workers {
      */
     public static void startPeriodic(String name, Duration interval, CountDownLatch stop, PeriodicTask task) {
         startVirtual(name, () -> {
-            try {
-                long millis = interval.toMillis();
-                while (!stop.await(millis, TimeUnit.MILLISECONDS)) {
-                    millis = task.run() ? interval.toMillis() : Math.min(2 * millis, MAX_RESTART_DELAY.toMillis());
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            long millis = interval.toMillis();
+            while (!stop.await(millis, TimeUnit.MILLISECONDS)) {
+                millis = task.run() ? interval.toMillis() : Math.min(2 * millis, MAX_RESTART_DELAY.toMillis());
             }
         });
     }

@@ -56,6 +56,7 @@ import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
@@ -169,7 +170,7 @@ final class CandidateFixture implements AutoCloseable {
         this.cluster = cluster(config);
         var unmanaged = new UnmanagedMaster(config);
         this.replica = new ReplicaController(
-                config, store, launcher, virtualIp, knownConnections, unmanaged, cluster, List::of);
+                config, new CandidateHost(store, launcher, virtualIp, knownConnections, unmanaged), cluster, List::of);
         this.runner = new ActionRunner(
                 _ -> {},
                 (_, message) -> sent.add(message),
@@ -231,11 +232,12 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     boolean hasProblem(String text) {
-        return replica.problems().stream().anyMatch(problem -> problem.message().contains(text));
+        return replica.report().problems().stream()
+                .anyMatch(problem -> problem.message().contains(text));
     }
 
     boolean isServing() {
-        return replica.recovery().isPresent();
+        return replica.report().recovery().isPresent();
     }
 
     Position position() {

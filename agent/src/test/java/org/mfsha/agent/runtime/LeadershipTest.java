@@ -62,11 +62,11 @@ final class LeadershipTest {
     @Test
     void refusesReinitWithoutAnotherLeader() throws Exception {
         node = new CandidateFixture(root, Settings.DEFAULT);
-        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("keeps its replica");
+        assertThatThrownBy(() -> node.replica.reinit().start(false)).hasMessageContaining("keeps its replica");
         assertThatThrownBy(() -> node.replica.rollback().preview()).hasMessageContaining("not serving");
 
         node.takeOver();
-        assertThatThrownBy(() -> node.replica.reinit(false)).hasMessageContaining("this node is the leader");
+        assertThatThrownBy(() -> node.replica.reinit().start(false)).hasMessageContaining("this node is the leader");
     }
 
     @Test
@@ -124,7 +124,7 @@ final class LeadershipTest {
 
         assertThat(node.store.lineage(node.directory())).isEqualTo(BUMPED);
         assertThat(node.position()).isEqualTo(new Position(3, first));
-        assertThat(node.replica.recovery().orElseThrow().epoch()).isEqualTo(2);
+        assertThat(node.replica.report().recovery().orElseThrow().epoch()).isEqualTo(2);
         assertThat(node.calls.guardCommands()).containsExactly("lease " + later);
     }
 
@@ -164,7 +164,7 @@ final class LeadershipTest {
         node.execute(new Action.Salvage(2));
 
         assertThat(node.nextEvent()).isEqualTo(new Event.Salvaged(2, new Position(2, first + 2)));
-        assertThat(node.replica.recentTermination()).isEmpty();
+        assertThat(node.replica.leader().lease().recentTermination()).isEmpty();
     }
 
     @Test
@@ -192,7 +192,8 @@ final class LeadershipTest {
         node.guard.log("internal terminate request");
 
         assertMasterLost();
-        assertThat(node.replica.recentTermination().orElseThrow()).contains("terminated in epoch 2");
+        assertThat(node.replica.leader().lease().recentTermination().orElseThrow())
+                .contains("terminated in epoch 2");
     }
 
     @Test

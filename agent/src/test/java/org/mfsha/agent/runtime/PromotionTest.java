@@ -150,7 +150,7 @@ final class PromotionTest {
 
         node.takeOver();
 
-        assertThat(node.replica.problems())
+        assertThat(node.replica.report().problems())
                 .map(Problem::id)
                 .contains(ProblemId.INTERPOSER_INACTIVE, ProblemId.SYNCHRONOUS_FAILED);
     }
@@ -492,7 +492,7 @@ final class PromotionTest {
         assertThat(node.position()).isEqualTo(new Position(1, END));
         assertThat(node.store.lineage(node.directory())).isEqualTo(BEFORE);
         assertThat(node.cluster.history().of(2)).isEmpty();
-        assertThat(node.replica.blockers()).asString().contains("its last takeover failed");
+        assertThat(node.replica.report().blockers()).asString().contains("its last takeover failed");
         node.assertNoEvent();
     }
 

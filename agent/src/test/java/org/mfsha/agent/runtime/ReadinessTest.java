@@ -65,7 +65,7 @@ final class ReadinessTest {
     @BeforeEach
     void create(@TempDir Path directory) throws Exception {
         node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
-        settings = new SettingsSync(node.cluster, _ -> {}, node.replica::problems);
+        settings = new SettingsSync(node.cluster, _ -> {}, node.replica.report()::problems);
         monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
         sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
     }
@@ -86,13 +86,13 @@ final class ReadinessTest {
     void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
         // Older agents take synchronous-failed for a statement about the leader.
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
-        assertThat(node.replica.problems()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
+        assertThat(node.replica.report().problems()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
         assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
-        assertThat(node.replica.blockers()).isEmpty();
+        assertThat(node.replica.report().blockers()).isEmpty();
 
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.STRICT));
 
-        assertThat(node.replica.blockers()).map(Condition::reason).containsExactly(Reason.INTERPOSER_INACTIVE);
+        assertThat(node.replica.report().blockers()).map(Condition::reason).containsExactly(Reason.INTERPOSER_INACTIVE);
         assertThat(node.replica.status().hot()).isFalse();
     }
 

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.wire.AppendReservations;
 
@@ -62,8 +64,26 @@ final class TakeoverRequestTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"SWITCHOVER, true, true", "SWITCHOVER, false, false", "MASTER_LOST, true, false"})
-    void onlySwitchoverAfterCompletedRecoveryHasAnsweredAllChanges(Reason reason, boolean recovered, boolean expected) {
+    @CsvSource(textBlock = """
+            # reason,    hasAllAcked, recovered, drained, CHANGELOG_COMPLETE, REPLIES_DELIVERED
+            SWITCHOVER,  true,        true,      ,        true,               true
+            SWITCHOVER,  true,        false,     ,        true,               false
+            MASTER_LOST, true,        true,      ,        true,               false
+            LEASE_LOST,  true,        true,      ,        true,               false
+            LEASE_LOST,  false,       true,      ,        false,              false
+            FORCED,      false,       true,      ,        false,              false
+            FIRST_START, true,        false,     true,    true,               true
+            FIRST_START, true,        false,     false,   false,              false
+            """)
+    void evidenceDependsOnTheKindOfTakeover(
+            Reason reason,
+            boolean hasAllAcked,
+            boolean recovered,
+            Boolean drained,
+            boolean complete,
+            boolean delivered) {
+        var adoption =
+                Optional.ofNullable(drained).map(value -> new Adoption.Result(value, AppendReservations.UNKNOWN));
         var lineage = new Lineage(List.of(
                 new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
                 new EpochRecord(6, new NodeId("a"), EpochRecord.SAME_LOG, Reason.EPOCH_BUMP),
@@ -72,9 +92,11 @@ final class TakeoverRequestTest {
         var previous = TakeoverRecords.of(5, "a", Optional.empty(), "lease-lost", true)
                 .withRecovery(Optional.of(RecoveryRecord.of(recovery)));
 
-        assertThat(new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
-                        .areAllChangesAnswered(epoch -> epoch == 5 ? Optional.of(previous) : Optional.empty()))
-                .isEqualTo(expected);
+        Set<Evidence> evidence = new TakeoverRequest(lineage, 0, hasAllAcked, 0, new PhaseTimer())
+                .evidence(adoption, epoch -> epoch == 5 ? Optional.of(previous) : Optional.empty());
+
+        assertThat(evidence.contains(Evidence.CHANGELOG_COMPLETE)).isEqualTo(complete);
+        assertThat(evidence.contains(Evidence.REPLIES_DELIVERED)).isEqualTo(delivered);
     }
 
     @Test

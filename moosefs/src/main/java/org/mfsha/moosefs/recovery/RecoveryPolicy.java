@@ -14,8 +14,8 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
-import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -94,15 +94,10 @@ public final class RecoveryPolicy {
     private long suspendedUntil;
     private long releasedAt;
 
-    /**
-     * Creates the policy. Call this when the master starts listening.
-     *
-     * @param inherited the state of the previous master's clients, as derived from the changelog
-     * @param changelogComplete whether the changelog contains every entry that the previous master acknowledged
-     * @param outage upper bound for how long the clients have been without a master
-     */
-    public RecoveryPolicy(InheritedState inherited, boolean changelogComplete, Duration outage, long now) {
-        this.inherited = inherited;
+    /** Creates the policy. Call this when the master starts listening. */
+    public RecoveryPolicy(PreviousMaster previous, long now) {
+        boolean changelogComplete = previous.evidence().contains(Evidence.CHANGELOG_COMPLETE);
+        this.inherited = previous.inherited();
         this.startedAt = now;
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
@@ -111,7 +106,7 @@ public final class RecoveryPolicy {
         this.absentReaders = new HashSet<>(inherited.readers());
         absentReaders.retainAll(inherited.readOnlySessions());
         this.missedInvalidations = new MissedInvalidations(inherited);
-        this.sessions = new Sessions(outage, now);
+        this.sessions = new Sessions(previous.outage(), now);
         this.resent = new ResentRequests(inherited.changes(), sessions, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
@@ -120,33 +115,13 @@ public final class RecoveryPolicy {
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
-    }
-
-    /** Records that the master has all append reservations of these sessions, so that no append waits for them. */
-    public void reservationsCarriedOver(Set<Long> ofSessions) {
-        scheduler.reservationsCarriedOver(ofSessions);
+        scheduler.reservationsCarriedOver(previous.carriedOver());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
-    }
-
-    /** Records the chunks that the takeover has removed from their files, so that writes to them fail. */
-    public void chunksUndone(List<ChunkResolution.Undone> chunks) {
-        chunks.forEach(undone::add);
-    }
-
-    /**
-     * Records the sessions that disconnected while the previous master was still serving. No append or truncation waits
-     * for them, and they are not reported. The recovery still gives them time to reconnect, so that it can fail their
-     * resent requests and overtaken writes.
-     *
-     * @param disconnectedFor for each such session, how long ago it disconnected
-     */
-    public void sessionsDeparted(Map<Long, Duration> disconnectedFor, long now) {
-        disconnectedFor.forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
-    }
-
-    /** Records that the previous master sent the replies to all changes in the changelog before it stopped. */
-    public void repliesDelivered() {
-        resent.repliesDelivered();
+        previous.chunks().undone().forEach(undone::add);
+        previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
+        if (previous.evidence().contains(Evidence.REPLIES_DELIVERED)) {
+            resent.repliesDelivered();
+        }
     }
 
     /**

@@ -284,7 +284,7 @@ final class AppendReservationTest {
     @Test
     void waitsForAndReportsOnlySessionsWhoseReservationsWereNotCarriedOver() {
         var scenario = new Scenario(Map.of(5L, Set.of(1L, 2L), 6L, Set.of(2L, 3L)), openWrite(CHUNK, FILE, false));
-        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        scenario.restartWithReservationsOf(Set.of(1L, 2L));
         Mount appender = scenario.reconnect(2);
 
         appender.assertForwarded(reserve(1, 5));
@@ -301,7 +301,7 @@ final class AppendReservationTest {
     @Test
     void awaitsResentWritesOnlyToFilesWhoseReservationsAreUnknown() {
         var scenario = new Scenario(Map.of(5L, Set.of(1L, 2L), 6L, Set.of(2L, 3L)));
-        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        scenario.restartWithReservationsOf(Set.of(1L, 2L));
         scenario.reconnect(1);
         scenario.reconnect(3);
         Mount writer = scenario.reconnect(2);
@@ -368,7 +368,7 @@ final class AppendReservationTest {
     @Test
     void doesNotRecoverAfterASwitchoverWhileAResentWriteIsUnanswered() {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
-        scenario.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        scenario.restartWithReservationsOf(Set.of(1L, 2L));
         scenario.registration(Scenario.FINISHED);
         scenario.reconnect(2);
         Mount writer = scenario.reconnect(1);

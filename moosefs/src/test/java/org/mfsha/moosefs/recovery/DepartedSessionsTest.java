@@ -25,7 +25,7 @@ import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 final class DepartedSessionsTest {
     private static Scenario scenario(OpenWrite... writes) {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS, writes);
-        scenario.policy.sessionsDeparted(Map.of(1L, Duration.ofSeconds(30)), scenario.now);
+        scenario.restartWithDeparted(Map.of(1L, Duration.ofSeconds(30)));
         scenario.registration(Scenario.FINISHED);
         return scenario;
     }

@@ -299,7 +299,7 @@ final class HandoverTest {
     @Test
     void doesNotStartWhileALateEndOfAWriteWaitsForAnotherSessionsLock() {
         var switched = new Scenario(RecoveryFixtures.OPEN_IN_BOTH_SESSIONS);
-        switched.policy.reservationsCarriedOver(Set.of(1L, 2L));
+        switched.restartWithReservationsOf(Set.of(1L, 2L));
         switched.registration(Scenario.FINISHED);
         Mount late = switched.reconnect(1);
         Mount writer = switched.reconnect(2);

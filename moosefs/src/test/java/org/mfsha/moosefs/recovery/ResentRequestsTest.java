@@ -159,7 +159,7 @@ final class ResentRequestsTest {
         scenario.reconnect(1).assertForwarded(lookup(1, "gone"));
         scenario.reconnect(2).assertForwarded(lookup(1, "lock"));
 
-        scenario.policy.repliesDelivered();
+        scenario.restartWithRepliesDelivered();
         scenario.reconnect(3).assertForwarded(lookup(1, "lock"));
     }
 
@@ -200,7 +200,7 @@ final class ResentRequestsTest {
 
     @Test
     void switchoverFailsOnlyRequestsOfMountThatReconnectsLate() {
-        scenario.policy.repliesDelivered();
+        scenario.restartWithRepliesDelivered();
         Mount prompt = scenario.reconnect(1);
         prompt.assertForwarded(exchange(1));
         prompt.assertForwarded(onName(UNLINK, 2, "lock"));

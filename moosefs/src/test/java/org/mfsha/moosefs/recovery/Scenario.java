@@ -4,16 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.Creation;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -28,7 +32,14 @@ final class Scenario {
     static final Registration.Progress CHUNKSERVER_ABSENT =
             new Registration.Progress(1, 1, true, 1, 2, Optional.empty(), true, true, true, true);
 
-    final RecoveryPolicy policy;
+    private final InheritedState inherited;
+    private final Duration outage;
+    private final Set<Evidence> evidence = EnumSet.noneOf(Evidence.class);
+    private Set<Long> carriedOver = Set.of();
+    private Map<Long, Duration> disconnectedFor = Map.of();
+    private ChunkResolution chunks = ChunkResolution.NONE;
+
+    RecoveryPolicy policy;
     Registration.Progress registration = REGISTERING;
 
     /** Virtual time in nanoseconds. Starts close to the overflow of a long, which a monotonic clock may reach. */
@@ -40,8 +51,38 @@ final class Scenario {
     }
 
     Scenario(InheritedState inherited, boolean changelogComplete, Duration outage) {
-        policy = new RecoveryPolicy(inherited, changelogComplete, outage, now);
+        this.inherited = inherited;
+        this.outage = outage;
+        if (changelogComplete) {
+            evidence.add(Evidence.CHANGELOG_COMPLETE);
+        }
+        restart();
+    }
+
+    private void restart() {
+        var mounts = new PreviousMounts(Map.of(), disconnectedFor);
+        policy = new RecoveryPolicy(new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage), now);
         advance(0);
+    }
+
+    void restartWithReservationsOf(Set<Long> sessions) {
+        carriedOver = sessions;
+        restart();
+    }
+
+    void restartWithDeparted(Map<Long, Duration> sessions) {
+        disconnectedFor = sessions;
+        restart();
+    }
+
+    void restartWithUndone(List<ChunkResolution.Undone> undone) {
+        chunks = new ChunkResolution(List.of(), undone, Set.of(), List.of());
+        restart();
+    }
+
+    void restartWithRepliesDelivered() {
+        evidence.add(Evidence.REPLIES_DELIVERED);
+        restart();
     }
 
     static InheritedState inherited(Map<Long, Set<Long>> openers, Map<Creation, Long> creations, OpenWrite... writes) {

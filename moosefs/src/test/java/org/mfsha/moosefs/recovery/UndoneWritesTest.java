@@ -22,7 +22,7 @@ class UndoneWritesTest {
     private final Scenario scenario = new Scenario(Map.of((long) FILE, Set.of(1L)));
 
     private Scenario.Mount writerAfterUndo(boolean mayExist) {
-        scenario.policy.chunksUndone(List.of(new Undone(new ChunkOperation(CHUNK, 0, FILE, 0, 1, 1), mayExist)));
+        scenario.restartWithUndone(List.of(new Undone(new ChunkOperation(CHUNK, 0, FILE, 0, 1, 1), mayExist)));
         Scenario.Mount mount = scenario.reconnect(1);
         scenario.registration(Scenario.FINISHED);
         scenario.advance(20_000);

@@ -5,7 +5,6 @@ import static org.mfsha.moosefs.simulation.Events.MILLI;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -13,6 +12,8 @@ import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.PreviousMaster;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -57,6 +58,7 @@ final class Leader {
             Master master,
             InheritedState inherited,
             PreviousMounts mounts,
+            ChunkResolution chunks,
             boolean complete,
             Set<Long> carriedOver,
             Predecessor predecessor) {
@@ -66,13 +68,11 @@ final class Leader {
         this.predecessor = predecessor;
         long now = events.now();
         var outage = Duration.ofNanos(now - predecessor.outageStart);
-        policy = new RecoveryPolicy(inherited, complete, outage, now);
-        policy.reservationsCarriedOver(carriedOver);
-        departed = mounts.departed(outage, carriedOver);
-        policy.sessionsDeparted(departed, now);
-        notCarriedOver = inherited.sessions().stream()
-                .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
-                .collect(Collectors.toSet());
+        Set<Evidence> evidence = complete ? Set.of(Evidence.CHANGELOG_COMPLETE) : Set.of();
+        var previous = new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage);
+        policy = new RecoveryPolicy(previous, now);
+        departed = previous.departed();
+        notCarriedOver = previous.notCarriedOver();
         awaitedClients = new HashSet<>(predecessor.clients);
         awaitedChunkservers = predecessor.chunkservers.stream()
                 .filter(server -> !predecessor.lostHost.contains(server.address()))
@@ -83,10 +83,6 @@ final class Leader {
                 now);
         poll();
         tick();
-    }
-
-    void chunksUndone(List<ChunkResolution.Undone> chunks) {
-        policy.chunksUndone(chunks);
     }
 
     /** Puts the proxy into a new connection, unless mfsmaster has the client port. */

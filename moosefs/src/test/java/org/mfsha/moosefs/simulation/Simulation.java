@@ -414,9 +414,8 @@ final class Simulation {
             master = new Master(this, stored);
             ledger.masterStarted(master.metadata);
             if (proxied) {
-                leader = Optional.of(
-                        new Leader(this, master, plan.inherited(), plan.mounts(), complete, carriedOver, predecessor));
-                leader.get().chunksUndone(chunks.undone());
+                leader = Optional.of(new Leader(
+                        this, master, plan.inherited(), plan.mounts(), chunks, complete, carriedOver, predecessor));
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);
             }

@@ -23,7 +23,7 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
                 .filter(Chunkserver::connected)
                 .map(server -> CompletableFuture.supplyAsync(
                         () -> known.isReachable(server) ? List.<String>of() : List.of(server.endpoint()),
-                        task -> Workers.startVirtual("probe-chunkserver", task)))
+                        task -> Workers.startVirtual("probe-chunkserver", task::run)))
                 .toList();
         return new ChunkserverAccessCheck(
                 serving,

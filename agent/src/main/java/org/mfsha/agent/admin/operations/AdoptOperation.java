@@ -77,7 +77,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
 
     /** Adopts the unmanaged mfsmaster. Returns when this node is serving. */
     @Override
-    public String run(Api.Adopt request, Caller caller) throws OperationException {
+    public String run(Api.Adopt request, Caller caller) throws OperationException, InterruptedException {
         requireUneditedConfig();
         Optional<Problem> problem = master.problem();
         if (problem.isPresent()) {
@@ -96,18 +96,14 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         return failoverManager.promote();
     }
 
-    private String backupNotice() throws OperationException {
-        try {
-            return "The metadata and changelogs in "
-                    + currentConfig.get().master().dataPath()
-                    + " are no longer updated, and "
-                    + (outdatedFiles.awaitRenamed()
-                            ? "were renamed to outdated-*."
-                            : "could not be renamed yet; see `mfsha status`.")
-                    + "\nChange your backup jobs: see " + Guide.OPERATIONS.section("Back up the metadata");
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
-        }
+    private String backupNotice() throws OperationException, InterruptedException {
+        return "The metadata and changelogs in "
+                + currentConfig.get().master().dataPath()
+                + " are no longer updated, and "
+                + (outdatedFiles.awaitRenamed()
+                        ? "were renamed to outdated-*."
+                        : "could not be renamed yet; see `mfsha status`.")
+                + "\nChange your backup jobs: see " + Guide.OPERATIONS.section("Back up the metadata");
     }
 
     /**
@@ -125,7 +121,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         }
     }
 
-    private String adoptByElection(boolean force) throws OperationException {
+    private String adoptByElection(boolean force) throws OperationException, InterruptedException {
         View before = core.view();
         if (CoreClient.isServing(before)) {
             return "this node is already the leader in epoch " + before.leaderEpoch();

@@ -4,7 +4,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
@@ -31,7 +30,7 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
     }
 
     @Override
-    public synchronized String run(Api.Empty request, Caller caller) throws OperationException {
+    public synchronized String run(Api.Empty request, Caller caller) throws OperationException, InterruptedException {
         try {
             Path file = config.get().local().keyFile();
             ClusterKey newest = KeyFile.read(file).getFirst();
@@ -48,8 +47,6 @@ public final class FinishKeyRotationOperation implements Operation<Api.Empty, St
             return "this node accepts only the key " + newest.fingerprint();
         } catch (KeyException e) {
             throw new OperationException(Failures.message(e));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
         }
     }
 }

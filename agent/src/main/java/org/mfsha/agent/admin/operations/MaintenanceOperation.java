@@ -64,7 +64,7 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
     }
 
     @Override
-    public String run(Api.SetMaintenance request, Caller caller) throws OperationException {
+    public String run(Api.SetMaintenance request, Caller caller) throws OperationException, InterruptedException {
         if (request.reason().equals(Api.SetMaintenance.DISSOLUTION)) {
             return new DissolveOperation(dissolution.orElseThrow(), core).run(request, caller);
         }
@@ -83,7 +83,8 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
         }
     }
 
-    private String enable(Maintenance local, String note, Caller caller) throws IOException, OperationException {
+    private String enable(Maintenance local, String note, Caller caller)
+            throws IOException, OperationException, InterruptedException {
         SwitchoverOperation.runVetoHooks(
                 hooks, HookType.BEFORE_MAINTENANCE, core.view().leaderEpoch(), "", "maintenance mode refused: ");
         String switchoverResult = "";

@@ -56,7 +56,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     }
 
     /** Returns the consequences of the command, or fails with the reason why it would be refused. */
-    public NewClusterPreview preview() throws OperationException {
+    public NewClusterPreview preview() throws OperationException, InterruptedException {
         List<String> configChanges = submitWithLocalFiles(Optional.empty(), Caller.LOCAL);
         Config config = cluster.members().config();
         return new NewClusterPreview(
@@ -73,7 +73,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     }
 
     @Override
-    public String run(Api.NewCluster request, Caller caller) throws OperationException {
+    public String run(Api.NewCluster request, Caller caller) throws OperationException, InterruptedException {
         Config old = cluster.members().config();
         submitWithLocalFiles(Optional.of(request.confirmed()), caller);
         try {
@@ -96,7 +96,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
 
     /** Submits the request, and returns the changes that this host's files make to the configuration. */
     private synchronized List<String> submitWithLocalFiles(Optional<Position> confirmed, Caller caller)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         try {
             List<String> changes = configSync.previewLocalFiles();
             cluster.health().setAdoptingConfig(true);
@@ -108,8 +108,6 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             return changes;
         } catch (IOException e) {
             throw new OperationException(ERROR_PREFIX + Failures.message(e));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
         } finally {
             cluster.health().setAdoptingConfig(false);
             cluster.core().notifySelfChanged();

@@ -57,14 +57,14 @@ public final class OperationRouter {
 
     /** Executes a routed operation on behalf of this agent itself. */
     public <Q extends Record, R> R call(OperationType<Q, R> type, RoutedOperation<? super Q, R> operation, Q request)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         return route(type, operation, request, Caller.LOCAL);
     }
 
     /** Executes a local client's request on the target node, which may be this node. */
     <Q extends Record, R> R route(
             OperationType<Q, R> type, RoutedOperation<? super Q, R> operation, Q request, Caller client)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         Caller caller = client.onNode(self.name());
         NodeId node = operation.targetNode(request);
         if (node.equals(self)) {

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.status.Disruption;
@@ -90,22 +89,19 @@ public final class Protection {
      *
      * @param electedAtNanos the time of the new leader's election, from {@link System#nanoTime}
      */
-    void await(TakeoverRecord takeover, long electedAtNanos, Consumer<String> progress) throws OperationException {
+    void await(TakeoverRecord takeover, long electedAtNanos, Consumer<String> progress)
+            throws OperationException, InterruptedException {
         progress.accept(takeover.leader() + " is serving; waiting for a second copy of its changes");
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        try {
-            Coordinator.View seen = view.get();
-            while (!rule.get().hasSecondCopy(takeover.epoch())) {
-                if (System.nanoTime() - deadline >= 0) {
-                    throw new OperationException(takeover.leader() + " is the leader, but has no synchronous standby"
-                            + " after " + TIMEOUT.toSeconds() + " s, so " + withoutStandby() + ": see `mfsha status`");
-                }
-                var inSync = seen.inSync();
-                view.await(latest -> !latest.inSync().equals(inSync), POLL_INTERVAL);
-                seen = view.get();
+        Coordinator.View seen = view.get();
+        while (!rule.get().hasSecondCopy(takeover.epoch())) {
+            if (System.nanoTime() - deadline >= 0) {
+                throw new OperationException(takeover.leader() + " is the leader, but has no synchronous standby"
+                        + " after " + TIMEOUT.toSeconds() + " s, so " + withoutStandby() + ": see `mfsha status`");
             }
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
+            var inSync = seen.inSync();
+            view.await(latest -> !latest.inSync().equals(inSync), POLL_INTERVAL);
+            seen = view.get();
         }
         view.protection().onSwitchover(Duration.ofNanos(System.nanoTime() - electedAtNanos));
     }

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
@@ -38,7 +37,7 @@ public final class RestartPermitOperation implements RoutedOperation<Api.Restart
     }
 
     @Override
-    public NodeId targetNode(Api.Restart request) throws OperationException {
+    public NodeId targetNode(Api.Restart request) throws OperationException, InterruptedException {
         return leader().orElse(self);
     }
 
@@ -77,16 +76,12 @@ public final class RestartPermitOperation implements RoutedOperation<Api.Restart
                 .toList();
     }
 
-    private Optional<NodeId> leader() throws OperationException {
-        try {
-            view.await(
-                    current -> current.leader().isPresent()
-                            && current.campaignStage().isEmpty(),
-                    ELECTION_TIMEOUT);
-            Optional<NodeId> leader = view.get().leader();
-            return view.get().pause().isEmpty() ? leader : Optional.empty();
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
-        }
+    private Optional<NodeId> leader() throws OperationException, InterruptedException {
+        view.await(
+                current ->
+                        current.leader().isPresent() && current.campaignStage().isEmpty(),
+                ELECTION_TIMEOUT);
+        Optional<NodeId> leader = view.get().leader();
+        return view.get().pause().isEmpty() ? leader : Optional.empty();
     }
 }

@@ -17,7 +17,7 @@ import org.mfsha.core.NodeKind;
  */
 public interface RoutedOperation<Q, R> extends Operation<Q, R> {
     /** Returns the node that executes the operation: a candidate, or the local node. */
-    NodeId targetNode(Q request) throws OperationException;
+    NodeId targetNode(Q request) throws OperationException, InterruptedException;
 
     /** Returns the result, or throws the error, for the case that the target node's agent does not respond. */
     default R onUnreachable(NodeId node, String reason) throws OperationException {

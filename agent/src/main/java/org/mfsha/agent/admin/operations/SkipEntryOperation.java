@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.operations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
@@ -27,13 +26,9 @@ public record SkipEntryOperation(RejectedEntries rejected) implements Operation<
      * Skips the entry that blocks the standby. If the standby is still loading, waits up to five seconds for it to
      * reject an entry.
      */
-    public Api.SkipState skipNext(Api.Empty request, Caller caller) throws OperationException {
+    public Api.SkipState skipNext(Api.Empty request, Caller caller) throws OperationException, InterruptedException {
         Optional<RejectedEntry> entry;
-        try {
-            entry = rejected.awaitBlocking(Duration.ofSeconds(5));
-        } catch (InterruptedException _) {
-            throw CoreClient.interrupted();
-        }
+        entry = rejected.awaitBlocking(Duration.ofSeconds(5));
         return new Api.SkipState(
                 entry.isPresent()
                         ? Optional.of(run(new Api.SkipEntry(entry.get().version()), caller))

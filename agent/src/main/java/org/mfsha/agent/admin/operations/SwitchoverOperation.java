@@ -101,7 +101,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
 
     /** Performs the switchover. A dry run only reports what would happen. */
     @Override
-    public String run(Api.Switchover request, Caller caller) throws OperationException {
+    public String run(Api.Switchover request, Caller caller) throws OperationException, InterruptedException {
         Optional<NodeId> target = target(request);
         if (request.dryRun()) {
             return dryRun(target, request.force());
@@ -134,7 +134,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     /** Attempts a switchover before this agent exits. Returns whether another node has become the leader. */
-    public boolean switchOverBeforeShutdown() {
+    public boolean switchOverBeforeShutdown() throws InterruptedException {
         try {
             awaitReplay(Optional.empty(), message -> LOG.log(Level.INFO, message));
         } catch (OperationException e) {
@@ -193,7 +193,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     /** Switches over to the best available standby, so that this node can enter maintenance mode. */
-    String switchToAnyStandby(Consumer<String> progress) throws OperationException {
+    String switchToAnyStandby(Consumer<String> progress) throws OperationException, InterruptedException {
         return describe(switchOver(Optional.empty(), false, progress).takeover());
     }
 
@@ -210,7 +210,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         return core.submitOrThrow(dryRun, errorPrefix);
     }
 
-    private String dryRun(Optional<NodeId> target, boolean force) throws OperationException {
+    private String dryRun(Optional<NodeId> target, boolean force) throws OperationException, InterruptedException {
         String successor = successor(target, "a switchover would be refused: ");
         if (!force) {
             refuseIfDegraded(successor);
@@ -220,12 +220,12 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         return switchOver(target, force, progress, () -> {});
     }
 
     private Outcome switchOver(Optional<NodeId> target, boolean force, Consumer<String> progress, Precondition permit)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         if (!force && target.isPresent()) {
             refuseIfDegraded(target.get().name());
         } else if (!force) {
@@ -252,13 +252,15 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     /** Waits, while clients are still served, until the successor has replayed the current entries, and returns it. */
-    private NodeId awaitReplay(Optional<NodeId> target, Consumer<String> progress) throws OperationException {
+    private NodeId awaitReplay(Optional<NodeId> target, Consumer<String> progress)
+            throws OperationException, InterruptedException {
         var successor = new NodeId(successor(target, "switchover refused: "));
         awaitReplay(successor, REPLAY_TIMEOUT, progress);
         return successor;
     }
 
-    void awaitReplay(NodeId successor, Duration timeout, Consumer<String> progress) throws OperationException {
+    void awaitReplay(NodeId successor, Duration timeout, Consumer<String> progress)
+            throws OperationException, InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         try {
             boolean reported = false;
@@ -274,8 +276,6 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
             }
         } catch (IOException e) {
             throw new OperationException("switchover refused: " + Failures.message(e));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
         }
     }
 
@@ -283,29 +283,26 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
      * Waits until the successor is serving. Its election is not enough: its mfsmaster can still fail to start, and
      * another node can win instead.
      */
-    TakeoverRecord awaitService(long previousEpoch, Optional<NodeId> target) throws OperationException {
-        try {
-            TakeoverRecord takeover = history.awaitServiceAfter(previousEpoch, SERVICE_TIMEOUT)
-                    .orElseThrow(() -> new OperationException("the switchover failed: " + self
-                            + " has stopped serving, and no mfsmaster is serving " + SERVICE_TIMEOUT.toSeconds()
-                            + " s later. See `mfsha status`"));
-            if (takeover.leader().equals(self.name())
-                    || target.filter(wanted -> !wanted.name().equals(takeover.leader()))
-                            .isPresent()) {
-                throw new OperationException("the switchover failed: the successor did not take over, and "
-                        + describe(takeover) + " instead. See the successor's log for the reason");
-            }
-            return takeover;
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
+    TakeoverRecord awaitService(long previousEpoch, Optional<NodeId> target)
+            throws OperationException, InterruptedException {
+        TakeoverRecord takeover = history.awaitServiceAfter(previousEpoch, SERVICE_TIMEOUT)
+                .orElseThrow(() -> new OperationException("the switchover failed: " + self
+                        + " has stopped serving, and no mfsmaster is serving " + SERVICE_TIMEOUT.toSeconds()
+                        + " s later. See `mfsha status`"));
+        if (takeover.leader().equals(self.name())
+                || target.filter(wanted -> !wanted.name().equals(takeover.leader()))
+                        .isPresent()) {
+            throw new OperationException("the switchover failed: the successor did not take over, and "
+                    + describe(takeover) + " instead. See the successor's log for the reason");
         }
+        return takeover;
     }
 
     /**
      * Runs the hooks only if this node is serving and not paused. Otherwise they are skipped, and the core decides
      * whether a switchover is possible.
      */
-    private void runVetoHooks(Optional<NodeId> target) throws OperationException {
+    private void runVetoHooks(Optional<NodeId> target) throws OperationException, InterruptedException {
         Coordinator.View view = core.view();
         if (CoreClient.isServing(view) && view.pause().isEmpty()) {
             String name = target.map(NodeId::name).orElse("");
@@ -319,14 +316,10 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
      * @param errorPrefix the prefix of the error message
      */
     static void runVetoHooks(Optional<HookService> hooks, HookType type, long epoch, String target, String errorPrefix)
-            throws OperationException {
-        try {
-            Optional<String> veto = hooks.isPresent() ? hooks.get().veto(type, epoch, target) : Optional.empty();
-            if (veto.isPresent()) {
-                throw new OperationException(errorPrefix + veto.get());
-            }
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
+            throws OperationException, InterruptedException {
+        Optional<String> veto = hooks.isPresent() ? hooks.get().veto(type, epoch, target) : Optional.empty();
+        if (veto.isPresent()) {
+            throw new OperationException(errorPrefix + veto.get());
         }
     }
 
@@ -349,23 +342,15 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         }
     }
 
-    private void awaitSettledReload() throws OperationException {
-        try {
-            Thread.sleep(RELOAD_SETTLE_TIME.minus(health.timeSinceReload()));
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
-        }
+    private void awaitSettledReload() throws OperationException, InterruptedException {
+        Thread.sleep(RELOAD_SETTLE_TIME.minus(health.timeSinceReload()));
     }
 
     /** Sleeps until {@link #LEAD_TIME_MILLIS} before the next whole second, which takes less than one second. */
-    static void awaitStartTime() throws OperationException {
+    static void awaitStartTime() throws OperationException, InterruptedException {
         long intoSecond = System.currentTimeMillis() % SECOND_MILLIS;
         long start = SECOND_MILLIS - LEAD_TIME_MILLIS;
-        try {
-            Thread.sleep((start - intoSecond + SECOND_MILLIS) % SECOND_MILLIS);
-        } catch (InterruptedException e) {
-            throw CoreClient.interrupted();
-        }
+        Thread.sleep((start - intoSecond + SECOND_MILLIS) % SECOND_MILLIS);
     }
 
     private static Optional<NodeId> target(Api.Switchover request) throws OperationException {
@@ -385,6 +370,6 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     /** A further condition for a failback. */
     public interface Precondition {
         /** Fails with the reason why the failback must not start. */
-        void check() throws OperationException;
+        void check() throws OperationException, InterruptedException;
     }
 }

@@ -46,7 +46,7 @@ public final class VerifyOperation implements RoutedOperation<Api.Verify, Verifi
     }
 
     @Override
-    public VerificationRun run(Api.Verify request, Caller caller) throws OperationException {
+    public VerificationRun run(Api.Verify request, Caller caller) throws OperationException, InterruptedException {
         VerifyService service = verifyService.orElseThrow(() -> new OperationException(NOTHING_TO_VERIFY));
         try {
             long runId = request.run().isPresent() ? request.run().get() : start(service);
@@ -55,9 +55,6 @@ public final class VerifyOperation implements RoutedOperation<Api.Verify, Verifi
             return new VerificationRun(cluster.get().self().name(), runId, progress, outcome);
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new OperationException("interrupted");
         }
     }
 

@@ -76,7 +76,7 @@ final class ConfigRequests {
      */
     private static List<String> withKeepAlive(Callable<List<String>> work, OutputStream response) throws IOException {
         var task = new FutureTask<>(work);
-        Workers.startVirtual("config-request", task);
+        Workers.startVirtual("config-request", task::run);
         for (long seconds = 0; seconds < TIMEOUT.toSeconds(); seconds++) {
             try {
                 return task.get(1, TimeUnit.SECONDS);

@@ -156,23 +156,19 @@ public final class ReadinessMonitor implements AutoCloseable {
     private void repeat(String name, Duration interval, Check check) {
         Workers.startOptional(name, Workers.Priority.INHERITED, () -> {
             String lastFailure = "";
-            try {
-                do {
-                    try {
-                        check.run();
-                    } catch (IOException e) {
-                        boolean repeated = lastFailure.equals(e.toString());
-                        LOG.log(
-                                repeated ? Level.DEBUG : Level.WARNING,
-                                "background task {0} failed; retrying: {1}",
-                                name,
-                                e);
-                        lastFailure = e.toString();
-                    }
-                } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            do {
+                try {
+                    check.run();
+                } catch (IOException e) {
+                    boolean repeated = lastFailure.equals(e.toString());
+                    LOG.log(
+                            repeated ? Level.DEBUG : Level.WARNING,
+                            "background task {0} failed; retrying: {1}",
+                            name,
+                            e);
+                    lastFailure = e.toString();
+                }
+            } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
         });
     }
 

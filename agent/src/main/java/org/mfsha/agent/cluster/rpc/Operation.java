@@ -13,5 +13,5 @@ public interface Operation<Q, R> {
      *
      * @throws OperationException if the operation fails; the message is shown to the user
      */
-    R run(Q request, Caller caller) throws OperationException;
+    R run(Q request, Caller caller) throws OperationException, InterruptedException;
 }

@@ -23,7 +23,7 @@ public final class OperationTable {
     }
 
     private interface Task {
-        Object run() throws OperationException;
+        Object run() throws OperationException, InterruptedException;
     }
 
     /**
@@ -71,6 +71,9 @@ public final class OperationTable {
             return Wire.success(task.run());
         } catch (OperationException e) {
             return Wire.failure(Failures.message(e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Wire.failure("the operation was interrupted: check `mfsha status`");
         } catch (RuntimeException e) {
             // Report the internal error to the user who ran the command.
             LOG.log(Level.ERROR, "operation " + name + " failed", e);

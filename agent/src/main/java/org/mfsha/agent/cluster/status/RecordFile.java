@@ -58,7 +58,7 @@ public final class RecordFile<R extends Record> {
             LOG.log(Level.ERROR, "could not append a " + type.getSimpleName() + " to " + file, e);
             return CompletableFuture.completedFuture(null);
         }
-        return CompletableFuture.runAsync(this::fsync, task -> Workers.startVirtual("fsync", task));
+        return CompletableFuture.runAsync(this::fsync, task -> Workers.startVirtual("fsync", task::run));
     }
 
     private void fsync() {

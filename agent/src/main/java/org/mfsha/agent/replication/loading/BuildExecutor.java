@@ -68,7 +68,7 @@ public final class BuildExecutor {
         return true;
     }
 
-    private void runBuild(long buildId, String description, Build build) {
+    private void runBuild(long buildId, String description, Build build) throws InterruptedException {
         try {
             listener.onBuilt(buildId, build.run());
         } catch (CancellationException e) {
@@ -77,8 +77,6 @@ public final class BuildExecutor {
         } catch (IOException | RuntimeException | Error e) {
             LOG.log(Level.WARNING, "could not build a replica " + description, e);
             listener.onFailed(buildId, description, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

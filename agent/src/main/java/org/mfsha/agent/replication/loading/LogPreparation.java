@@ -156,7 +156,7 @@ public final class LogPreparation {
     public void reportLosses() {
         lossReported = lossReported
                 .exceptionally(_ -> null)
-                .thenRunAsync(this::reportMarkedReplicas, task -> Workers.startVirtual("lost-changes", task));
+                .thenRunAsync(this::reportMarkedReplicas, task -> Workers.startVirtual("lost-changes", task::run));
     }
 
     private void reportMarkedReplicas() {

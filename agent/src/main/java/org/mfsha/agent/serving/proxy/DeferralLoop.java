@@ -21,7 +21,7 @@ import org.mfsha.moosefs.recovery.Deletion;
  */
 record DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing, CountDownLatch closed) {
     /** Runs until this node stops serving. */
-    void run() {
+    void run() throws InterruptedException {
         try {
             while (closed.getCount() > 0) {
                 Optional<Duration> pause = pacing.advance(BootClock.nanos());
@@ -37,8 +37,6 @@ record DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pa
             }
         } catch (IOException e) {
             throw new UncheckedIOException("could not receive the messages that mfsmaster sends to chunkservers", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

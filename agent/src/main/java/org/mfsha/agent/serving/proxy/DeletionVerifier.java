@@ -73,18 +73,14 @@ final class DeletionVerifier {
      * Verifies deletions until this node stops serving. The work does not end with the recovery, because a chunkserver
      * may return late, and so may a node that has recorded further deletions.
      */
-    void run() {
-        try {
-            for (long round = 0; !closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS); round++) {
-                if (round % ROUNDS_PER_LISTING == 0 && record.awaitsReplies()) {
-                    findClosedConnections();
-                }
-                if (!record.inherited().isEmpty()) {
-                    poll();
-                }
+    void run() throws InterruptedException {
+        for (long round = 0; !closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS); round++) {
+            if (round % ROUNDS_PER_LISTING == 0 && record.awaitsReplies()) {
+                findClosedConnections();
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            if (!record.inherited().isEmpty()) {
+                poll();
+            }
         }
     }
 

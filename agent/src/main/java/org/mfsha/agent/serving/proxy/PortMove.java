@@ -67,21 +67,17 @@ final class PortMove {
         return problem.map(reason -> "the handover, because " + reason);
     }
 
-    private void run() {
-        try {
-            for (int reloads = 1; closed.getCount() > 0 && done.getCount() > 0; reloads++) {
-                try {
-                    attempt();
-                    problem = Optional.empty();
-                } catch (IOException e) {
-                    String message = "mfsmaster could not move to the client port: " + Failures.message(e);
-                    LOG.log(reloads == RELOADS_BEFORE_REPORT ? Level.ERROR : Level.DEBUG, message);
-                    problem = reloads < RELOADS_BEFORE_REPORT ? Optional.empty() : Optional.of(message);
-                    var _ = closed.await(Math.min(reloads * 100L, 1_000), TimeUnit.MILLISECONDS);
-                }
+    private void run() throws InterruptedException {
+        for (int reloads = 1; closed.getCount() > 0 && done.getCount() > 0; reloads++) {
+            try {
+                attempt();
+                problem = Optional.empty();
+            } catch (IOException e) {
+                String message = "mfsmaster could not move to the client port: " + Failures.message(e);
+                LOG.log(reloads == RELOADS_BEFORE_REPORT ? Level.ERROR : Level.DEBUG, message);
+                problem = reloads < RELOADS_BEFORE_REPORT ? Optional.empty() : Optional.of(message);
+                var _ = closed.await(Math.min(reloads * 100L, 1_000), TimeUnit.MILLISECONDS);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

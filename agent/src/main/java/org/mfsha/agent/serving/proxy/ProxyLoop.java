@@ -199,26 +199,22 @@ final class ProxyLoop {
     }
 
     /** Makes {@link #run} fail if mfsmaster cannot be reached from the clients' addresses for {@link #PATH_TIMEOUT}. */
-    private void monitorPath() {
+    private void monitorPath() throws InterruptedException {
         int failures = 0;
-        try {
-            while (!finished.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                try {
-                    long startedAt = BootClock.nanos();
-                    if (!suspended && !probedClients.isEmpty()) {
-                        // One banned client must not end the protection of the others.
-                        sockets.probe(probedClients.get(failures % probedClients.size()));
-                    }
-                    pathWorkedAt = startedAt;
-                    failures = 0;
-                } catch (IOException e) {
-                    if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - pathWorkedAt >= PATH_TIMEOUT.toNanos()) {
-                        pathFailure = Optional.of(e);
-                    }
+        while (!finished.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            try {
+                long startedAt = BootClock.nanos();
+                if (!suspended && !probedClients.isEmpty()) {
+                    // One banned client must not end the protection of the others.
+                    sockets.probe(probedClients.get(failures % probedClients.size()));
+                }
+                pathWorkedAt = startedAt;
+                failures = 0;
+            } catch (IOException e) {
+                if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - pathWorkedAt >= PATH_TIMEOUT.toNanos()) {
+                    pathFailure = Optional.of(e);
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
@@ -35,6 +37,8 @@ import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.AbsentPeers.Peer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
@@ -46,12 +50,11 @@ import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.DeletionCheck;
+import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
 import org.mfsha.moosefs.recovery.ResendReport;
-import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
-import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
@@ -82,14 +85,14 @@ public final class Recovery implements AutoCloseable {
     private static final Duration STARTUP_PERIOD = Duration.ofSeconds(6);
 
     /**
-     * The last known state of the previous leader.
+     * The peers of the previous leader, which the recovery awaits.
      *
      * @param chunkservers its last known connections to chunkservers
      * @param clients its last known connections to clients
      * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
      * @param outage the time since it was last known to serve its clients; empty if it never reported its connections
      */
-    public record Predecessor(
+    public record FormerPeers(
             List<ClientConnection> chunkservers,
             List<ClientConnection> clients,
             Set<String> lostHost,
@@ -127,6 +130,7 @@ public final class Recovery implements AutoCloseable {
     private final AbsentPeers absentPeers;
     private final DeletionProtocol deletions;
     private final KnownChunkservers chunkservers;
+    private final TakeoverHistory history;
     private final Interposer interposer;
     private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
@@ -139,33 +143,34 @@ public final class Recovery implements AutoCloseable {
     private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
     private Recovery(
-            VirtualIp virtualIp, Predecessor predecessor, Cluster cluster, Interposer interposer, Config config) {
+            VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
         this.interposer = interposer;
         this.virtualIp = virtualIp;
+        this.history = cluster.history();
         this.deletions = cluster.deletions();
         this.chunkservers = cluster.chunkservers();
         // The benchmarks create this file for their comparison with an unpaced registration.
         boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
         this.pacing = new Pacing(
                 paced ? interposer::startRegistrationTurn : _ -> {},
-                predecessor.chunkservers().size());
-        this.formerClients = predecessor.clients();
-        this.awaitedChunkservers = predecessor.chunkservers().stream()
-                .filter(connection -> !predecessor
+                formerPeers.chunkservers().size());
+        this.formerClients = formerPeers.clients();
+        this.awaitedChunkservers = formerPeers.chunkservers().stream()
+                .filter(connection -> !formerPeers
                         .lostHost()
                         .contains(connection.client().getAddress().getHostAddress()))
                 .toList();
         this.expectation = new Registration.Expectation(
                 awaitedChunkservers.size(),
-                predecessor.lostHost(),
+                formerPeers.lostHost(),
                 Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS)),
                 Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS)));
         this.outageStartNanos =
-                BootClock.nanos() - predecessor.outage().orElse(UNKNOWN_OUTAGE).toNanos();
+                BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
         this.absentPeers = new AbsentPeers(
                 Stream.concat(
                                 peers("chunkserver", awaitedChunkservers, Set.of()),
-                                peers("client", formerClients, predecessor.lostHost()))
+                                peers("client", formerClients, formerPeers.lostHost()))
                         .toList(),
                 () -> connectedPeers(config.master().ports().chunkservers()),
                 address -> AbsentPeers.mayChange(
@@ -174,7 +179,7 @@ public final class Recovery implements AutoCloseable {
                         Host.local().addresses()));
         this.sockets = openProxy();
         if (sockets.isPresent()
-                && awaitedChunkservers.size() < predecessor.chunkservers().size()) {
+                && awaitedChunkservers.size() < formerPeers.chunkservers().size()) {
             interposer.backdateStart(STARTUP_PERIOD);
         }
     }
@@ -208,8 +213,8 @@ public final class Recovery implements AutoCloseable {
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(
-            VirtualIp virtualIp, Predecessor predecessor, Cluster cluster, Interposer interposer, Config config) {
-        return new Recovery(virtualIp, predecessor, cluster, interposer, config);
+            VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
+        return new Recovery(virtualIp, formerPeers, cluster, interposer, config);
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -235,56 +240,33 @@ public final class Recovery implements AutoCloseable {
         return sockets.isPresent();
     }
 
-    /**
-     * Starts the recovery threads. Must be called only once.
-     *
-     * @param chunks what the takeover has done about the unfinished chunk operations
-     * @param earlierUnverified whether a recent takeover could not verify some unfinished chunk operations
-     * @param carriedOver the sessions whose append reservations have been restored
-     * @param complete whether the changelog has every entry that the previous master acknowledged to clients
-     * @param answered whether the previous master sent the replies to all changes in the changelog
-     * @param replication enables chunk replication
-     * @param clientPort moves mfsmaster to the client port
-     * @param reload makes mfsmaster apply the change of {@code replication} or {@code clientPort}
-     */
-    public void start(
-            InheritedState inherited,
-            ChunkResolution chunks,
-            boolean earlierUnverified,
-            PreviousMounts previous,
-            Set<Long> carriedOver,
-            boolean complete,
-            boolean answered,
-            Reconfiguration replication,
-            Reconfiguration clientPort,
-            Runnable reload) {
+    /** Returns an upper bound for the outage so far. It includes the replay, which can be long. */
+    public Duration outage() {
+        return Duration.ofNanos(BootClock.nanos() - outageStartNanos);
+    }
+
+    /** Starts the recovery threads for the promoted standby. Must be called only once. */
+    public void start(PreviousMaster previous, Standby promoted, MasterLauncher launcher) {
         long now = BootClock.nanos();
-        var outage = Duration.ofNanos(now - outageStartNanos); // Includes the replay, which can be long.
-        mounts = previous;
-        Map<Long, Duration> departed = previous.departed(outage, carriedOver);
-        notCarriedOver = inherited.sessions().stream()
-                .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
-                .collect(Collectors.toUnmodifiableSet());
-        appendsPreserved = complete && carriedOver.containsAll(inherited.sessions());
-        var policy = new RecoveryPolicy(inherited, complete, outage, now);
-        policy.reservationsCarriedOver(carriedOver);
-        policy.chunksUndone(chunks.undone());
-        policy.sessionsDeparted(departed, now);
-        if (answered) {
-            policy.repliesDelivered();
-        }
+        Path replicaDir = promoted.replica().directory();
+        Runnable reload = promoted.master()::reload;
+        mounts = previous.mounts();
+        notCarriedOver = previous.notCarriedOver();
+        appendsPreserved = previous.appendsPreserved();
+        var policy = new RecoveryPolicy(previous, now);
         deletions.startServing(now);
         var verifier = new DeletionVerifier(
                 virtualIp, deletions, chunkservers, new DeletionCheck(expectation.replicationTimeout(), now), closed);
-        var unverified = new UnverifiedChunks(virtualIp, chunks.unverified(), earlierUnverified);
+        var unverified =
+                new UnverifiedChunks(virtualIp, previous.chunks().unverified(), history.hasRecentUnverifiedChunks());
         var jobs = new ChunkJobPolicy(expectation.replicationTimeout());
         var copies = new ChunkMonitor(virtualIp, interposer, chunkservers, jobs, unverified, () -> {
-            replication.apply();
+            launcher.allowReplication(replicaDir);
             reload.run();
         });
         var monitor = new RegistrationMonitor(
                 virtualIp, expectation, verifier, chunkservers, () -> copies.start(closed), closed);
-        var move = new PortMove(virtualIp, clientPort, reload, closed);
+        var move = new PortMove(virtualIp, () -> launcher.allowClients(replicaDir), reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
                 opened, move::prepare, move::start, policy, pacing, monitor::progress, formerAddresses()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacing));

@@ -101,7 +101,7 @@ final class RegistrationMonitor {
      *
      * @param pacing is informed of the progress
      */
-    void run(Pacing pacing) {
+    void run(Pacing pacing) throws InterruptedException {
         long startedAt = BootClock.nanos();
         var registration = new Registration(expectation, startedAt);
         try {
@@ -125,8 +125,6 @@ final class RegistrationMonitor {
             } while (!progress.settled()
                     && !closed.await(
                             progress.writable() ? INTERVAL_MILLIS : CONNECT_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         } finally {
             disconnect();
         }

@@ -49,13 +49,9 @@ final class UnverifiedChunks {
      *
      * @param closed released when the node stops serving
      */
-    void run(CountDownLatch closed) {
-        try {
-            while (!unverified.isEmpty() && !log() && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                // mfsmaster is busy or suspended.
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    void run(CountDownLatch closed) throws InterruptedException {
+        while (!unverified.isEmpty() && !log() && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            // mfsmaster is busy or suspended.
         }
     }
 

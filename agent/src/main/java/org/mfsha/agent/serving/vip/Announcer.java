@@ -98,7 +98,7 @@ final class Announcer {
     }
 
     /** A mount that misses its tickle is reset when it sends its next keep-alive, or retransmits one. */
-    private void tickleOnce(List<ClientConnection> connections, CountDownLatch cancelled) {
+    private void tickleOnce(List<ClientConnection> connections, CountDownLatch cancelled) throws InterruptedException {
         try {
             for (int from = 0;
                     from < connections.size() && !cancelled.await(BATCH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
@@ -111,8 +111,6 @@ final class Announcer {
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not announce the virtual IP to each client", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 
@@ -169,7 +167,8 @@ final class Announcer {
         return InterfaceAddresses.has(config.interfaceName(), config.address());
     }
 
-    private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled) {
+    private void repeatAnnouncement(List<ClientConnection> connections, CountDownLatch cancelled)
+            throws InterruptedException {
         try {
             for (long delay : REPEAT_MILLIS) {
                 if (cancelled.await(delay, TimeUnit.MILLISECONDS) || !isAssignedLocally()) {
@@ -182,8 +181,6 @@ final class Announcer {
                     Level.WARNING,
                     "could not read the addresses of the network interface; stopped announcing the virtual IP",
                     e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

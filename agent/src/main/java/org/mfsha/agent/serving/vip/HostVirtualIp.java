@@ -171,14 +171,12 @@ final class HostVirtualIp implements VirtualIp {
         }
     }
 
-    private void resetHosted(List<ClientConnection> connections, CountDownLatch cancelled) {
+    private void resetHosted(List<ClientConnection> connections, CountDownLatch cancelled) throws InterruptedException {
         try {
             announcer.tickleAfterRelease(connections, cancelled);
             removeHostedRules(cancelled);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not reset the connections of containers on this host", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -38,7 +38,7 @@ final class OperationRouterTest {
         }
 
         @Override
-        public R run(Q request, Caller caller) throws OperationException {
+        public R run(Q request, Caller caller) throws OperationException, InterruptedException {
             return operation.run(request, caller);
         }
     }
@@ -56,7 +56,7 @@ final class OperationRouterTest {
     }
 
     private <Q extends Record, R> R forward(OperationType<Q, R> type, Q request, Caller caller, Operation<Q, R> body)
-            throws OperationException {
+            throws OperationException, InterruptedException {
         var operation = new OnM2<Q, R>(body);
         remote.add(type, operation);
         return local.route(type, operation, request, caller);

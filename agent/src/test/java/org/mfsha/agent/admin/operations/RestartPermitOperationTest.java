@@ -34,7 +34,8 @@ final class RestartPermitOperationTest {
         return new RestartPermitOperation(node, view, permits, () -> RiskExamples.rule("m1 leader"));
     }
 
-    private static PermitDecision requestPermit(LogFetchClient.RequestSender sender) throws OperationException {
+    private static PermitDecision requestPermit(LogFetchClient.RequestSender sender)
+            throws OperationException, InterruptedException {
         var self = new NodeId("m2");
         RestartPermitOperation operation = operation(self, new CurrentView(Views.following(Views.SELF.name())));
         return new OperationRouter(self, sender, new OperationTable())
@@ -59,19 +60,20 @@ final class RestartPermitOperationTest {
     }
 
     @Test
-    void formerLeaderDoesNotGrantPermit() throws OperationException {
+    void formerLeaderDoesNotGrantPermit() throws OperationException, InterruptedException {
         assertThat(requestPermit((_, name, body) -> replyOfFormerLeader(name, body)))
                 .isEqualTo(PermitDecision.deferred("self is no longer the leader"));
     }
 
     @Test
-    void emptyReplyDoesNotGrantPermit() throws OperationException {
+    void emptyReplyDoesNotGrantPermit() throws OperationException, InterruptedException {
         assertThat(requestPermit((_, _, _) -> InputStream.nullInputStream()).granted())
                 .isFalse();
     }
 
     @Test
-    void returnsWaitReasonIfLeaderIsUnreachableAndFailsIfLeaderRefuses() throws OperationException {
+    void returnsWaitReasonIfLeaderIsUnreachableAndFailsIfLeaderRefuses()
+            throws OperationException, InterruptedException {
         assertThat(requestPermit((_, _, _) -> {
                     throw new IOException("connection refused");
                 }))

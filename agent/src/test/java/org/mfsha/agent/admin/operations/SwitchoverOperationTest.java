@@ -132,7 +132,7 @@ final class SwitchoverOperationTest {
     }
 
     @Test
-    void failsIfNodeOtherThanTargetTakesOver() throws OperationException {
+    void failsIfNodeOtherThanTargetTakesOver() throws OperationException, InterruptedException {
         recordTakeover(5, "m4");
 
         assertThat(switchover.awaitService(4, Optional.of(new NodeId("m4"))).epoch())
@@ -150,7 +150,7 @@ final class SwitchoverOperationTest {
     }
 
     @Test
-    void waitsForReplayAndReportsItOnce() throws OperationException {
+    void waitsForReplayAndReportsItOnce() throws OperationException, InterruptedException {
         List<String> progress = new ArrayList<>();
 
         switchover.awaitReplay(new NodeId("m2"), Duration.ofMinutes(1), progress::add);
@@ -169,7 +169,7 @@ final class SwitchoverOperationTest {
         history.add(TakeoverRecords.of(epoch, leader, Optional.empty(), "switchover", true));
     }
 
-    private String switchOverTo(String target, boolean force) throws OperationException {
+    private String switchOverTo(String target, boolean force) throws OperationException, InterruptedException {
         return switchover.run(new Api.Switchover(Optional.of(target), force, false), Caller.LOCAL);
     }
 }

@@ -31,10 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.PreviousMaster;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration.Progress;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /**
  * Tests the I/O of the recovery proxy on ordinary loopback sockets. The test acts as both the clients and the master,
@@ -71,7 +75,15 @@ final class ProxyLoopTest implements ProxySockets {
                 this,
                 () -> prepared,
                 () -> moved,
-                new RecoveryPolicy(inherited, true, Duration.ZERO, BootClock.nanos()),
+                new RecoveryPolicy(
+                        new PreviousMaster(
+                                inherited,
+                                new PreviousMounts(Map.of(), Map.of()),
+                                ChunkResolution.NONE,
+                                Set.of(),
+                                Set.of(Evidence.CHANGELOG_COMPLETE),
+                                Duration.ZERO),
+                        BootClock.nanos()),
                 new Pacing(_ -> {}, 0),
                 () -> registration,
                 List.of());

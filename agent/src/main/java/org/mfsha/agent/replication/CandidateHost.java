@@ -1,0 +1,45 @@
+package org.mfsha.agent.replication;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.replication.loading.UnmanagedMaster;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.storage.ReplicaDirStore;
+
+/**
+ * The resources of this host that both roles of a candidate use.
+ *
+ * @param connections the known client connections of the leader
+ */
+public record CandidateHost(
+        ReplicaDirStore store,
+        MasterLauncher launcher,
+        VirtualIp virtualIp,
+        KnownConnections connections,
+        UnmanagedMaster unmanagedMaster) {
+    /**
+     * Cleans up after the previous agent process, and installs the firewall rules. If only that agent has died, its
+     * guard may still run for a moment. If both have died, the virtual IP may still be on the interface.
+     *
+     * @param newMember whether this node has never accepted an epoch
+     */
+    public static CandidateHost open(Config config, KnownConnections connections, boolean newMember)
+            throws IOException, InterruptedException {
+        Path dataPath = config.local().dataPath();
+        var unmanagedMaster = new UnmanagedMaster(config);
+        var launcher = new MasterLauncher(
+                config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
+        var store = new ReplicaDirStore(dataPath, launcher.ownership());
+        unmanagedMaster.detect(store, newMember);
+        launcher.awaitOrphanExit();
+        launcher.removeStaleVirtualIp();
+        VirtualIp virtualIp =
+                VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
+        virtualIp.allowMetaloggers(config.metadataReaders());
+        virtualIp.restrictLocalUsers(store.masterUid());
+        return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster);
+    }
+}

@@ -1,0 +1,306 @@
+package org.mfsha.agent.role;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.GuardedMaster;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.replication.CandidateHost;
+import org.mfsha.agent.replication.StandbyController;
+import org.mfsha.agent.replication.state.ReplicaLifecycle;
+import org.mfsha.agent.replication.state.ReplicaThread;
+import org.mfsha.agent.replication.stream.ReplicationStream;
+import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.serving.Adoption;
+import org.mfsha.agent.serving.ChunkOperationResolver;
+import org.mfsha.agent.serving.PhaseTimer;
+import org.mfsha.agent.serving.ReservationTransfer;
+import org.mfsha.agent.serving.StandbyPromotion;
+import org.mfsha.agent.serving.SyncReplication;
+import org.mfsha.agent.serving.TakeoverRequest;
+import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.recovery.PreviousMaster;
+import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.takeover.ids.LostTail;
+
+/**
+ * Turns this node's hot standby into the serving master after an election. The methods follow the order of the steps,
+ * which run on the {@link ReplicaThread} while the core renews the lease. The public methods are thread-safe.
+ */
+public final class Takeover {
+    private static final Logger LOG = System.getLogger(Takeover.class.getName());
+    /** Limits each step of a takeover other than the replay. Only an unresponsive disk makes one take longer. */
+    private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Supplier<Config> config;
+    private final CandidateHost host;
+    private final Cluster cluster;
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaThread thread;
+    private final StandbyController standbyController;
+    private final MasterLease lease;
+    private final ReservationTransfer reservations;
+    private final TakeoverBackoff backoff = new TakeoverBackoff();
+
+    Takeover(
+            Supplier<Config> config,
+            CandidateHost host,
+            Cluster cluster,
+            ReplicaLifecycle lifecycle,
+            ReplicaThread thread,
+            StandbyController standbyController,
+            LeaderController leader) {
+        this.config = config;
+        this.host = host;
+        this.cluster = cluster;
+        this.lifecycle = lifecycle;
+        this.thread = thread;
+        this.standbyController = standbyController;
+        this.lease = leader.lease();
+        this.reservations = leader.reservations();
+    }
+
+    /**
+     * Prepares as much as possible in advance, if there is a hot standby. Does nothing while the standby waits to adopt
+     * an unmanaged mfsmaster, which must not be disturbed.
+     */
+    void prepare() throws IOException {
+        Optional<Standby> standby = lifecycle.state().ifHot();
+        if (standby.isEmpty() || host.unmanagedMaster().sourceOf(standby.get()).isPresent()) {
+            return;
+        }
+        if (config.get().cluster().isExternal()) {
+            // The failover manager may still assign the virtual IP to the setup that mfsha is replacing.
+            host.virtualIp().applyNonBlockingRules();
+        } else {
+            host.virtualIp().prepareTakeover();
+        }
+        host.virtualIp().warmUp();
+        Recovery.warmUp();
+    }
+
+    /** Starts the takeover, and returns at once. The core receives the result as an event. */
+    public void start(TakeoverRequest request) {
+        long epoch = request.epoch();
+        standbyController.abandonFetch();
+        LOG.log(Level.INFO, "elected leader for epoch {0}; starting the takeover", String.valueOf(epoch));
+        lease.begin(epoch, request.leaseUntilNanos());
+        thread.runWithin(TAKEOVER_TIMEOUT, request.phases()::progressAtNanos, "serve in epoch " + epoch, () -> {
+            try {
+                run(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
+                cluster.events().post(new Event.MasterListening(epoch));
+            } catch (IOException e) {
+                cluster.events().post(new Event.MasterFailed(epoch, Failures.message(e)));
+            }
+        });
+        thread.run("update the replica after the takeover", standbyController::reconcile);
+    }
+
+    /** Runs all steps. An {@link IOException} guarantees that no client was served. */
+    private void run(TakeoverRequest request) throws IOException, InterruptedException {
+        requireEligible(request.epoch());
+
+        standbyController.leaveStandbyRole();
+        Optional<Standby> hot = lifecycle.state().ifHot();
+        Optional<MasterProcess> unmanaged = hot.flatMap(host.unmanagedMaster()::sourceOf);
+        Optional<Adoption.Result> adoption = Optional.empty();
+        if (unmanaged.isPresent()) {
+            adoption = Optional.of(adopt(unmanaged.get(), hot.orElseThrow(), request));
+        }
+        standbyController.replicator().stop();
+        Standby standby = hot.orElseThrow(() -> new IOException("this node no longer has a hot standby"));
+
+        try {
+            lifecycle.startServing(promote(standby, request, adoption));
+            host.unmanagedMaster().disableAdoption();
+            backoff.recordSuccess();
+        } catch (IOException | RuntimeException e) {
+            // After an unexpected failure with the gate open, clients may have been served, so the epoch must be kept.
+            // The agent exits, and finds the data at its next start.
+            if (standby.wasGateOpened() && e instanceof RuntimeException unexpected) {
+                throw unexpected;
+            }
+            LOG.log(Level.ERROR, "takeover failed", e);
+            String reason = Failures.message(e);
+            standbyController.undoTakeover(standby, request.lineage(), reason);
+            thread.runAfter(backoff.recordFailure(reason), cluster.events()::selfChanged);
+            throw new IOException(reason, e);
+        }
+    }
+
+    /** The replica remains usable if this fails. */
+    private void requireEligible(long epoch) throws IOException, InterruptedException {
+        if (!lease.isHeld(epoch)) {
+            throw new IOException("the leadership ended before the takeover could start");
+        }
+        cluster.health().awaitAdoptedConfig();
+        cluster.peers().awaitClocks(cluster.members().cluster());
+        // The voters may have revealed a newer configuration or a wrong clock.
+        Optional<String> danger = cluster.outdatedConfigReason().or(cluster::unsafeClockReason);
+        if (danger.isPresent()) {
+            throw new IOException(danger.get());
+        }
+    }
+
+    /**
+     * Stops the unmanaged mfsmaster so that the standby can replace it transparently for its clients.
+     *
+     * @throws IOException if the adoption fails or is no longer approved; the unmanaged mfsmaster keeps serving if it
+     *     is still alive
+     */
+    private Adoption.Result adopt(MasterProcess unmanaged, Standby standby, TakeoverRequest request)
+            throws IOException, InterruptedException {
+        try {
+            ReplicationStream stream = standbyController.replicator().stream().orElseThrow();
+            Optional<String> blocker = host.unmanagedMaster().blocker();
+            if (blocker.isPresent()) {
+                throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
+            }
+            return new Adoption(unmanaged, stream, host.virtualIp(), host.connections())
+                    .run(standby, request.epoch(), () -> lease.leaseUntilNanos(request.epoch()), request.phases());
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
+            String reason = Failures.message(e);
+            host.unmanagedMaster().adoptionFailed(reason);
+            if (e instanceof MetadataException) {
+                thread.run(
+                        "replace a standby that is missing changelog entries",
+                        () -> standbyController.onStandbyFailed(standby, reason, true));
+            }
+            throw new IOException(reason, e);
+        }
+    }
+
+    /** Returns when mfsmaster is listening, the virtual IP has been announced, and the leader's tasks are running. */
+    private ActiveMaster promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
+            throws IOException, InterruptedException {
+        Config settings = config.get(); // A concurrent reload takes effect after the takeover.
+        GuardedMaster master = standby.master();
+        VirtualIp virtualIp = host.virtualIp();
+        MasterLauncher launcher = host.launcher();
+        PhaseTimer phases = request.phases();
+        long epoch = request.epoch();
+        var fetched = reservations.fetch(request, adoption);
+        lease.attach(master);
+
+        // The proxy must have the client port before this host has the virtual IP.
+        Recovery.FormerPeers peers =
+                request.formerPeers(settings.cluster(), host.connections(), cluster.chunkservers(), virtualIp.ports());
+        Recovery recovery = Recovery.prepare(virtualIp, peers, cluster, master.interposer(), settings);
+        boolean proxied = recovery.isProxying();
+        phases.endPhase("prepare-proxy");
+        boolean listening = false;
+        try {
+            configure(standby, request, adoption, settings);
+
+            // Only a standby can be given the entries that undo a chunk operation whose command was lost.
+            LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
+            ChunkOperationCheck check = standby.checkChunkOperations(lost, peers.lostHost(), proxied);
+            ChunkResolution chunks = ChunkOperationResolver.run(
+                    check, cluster.chunkservers(), standby, launcher, () -> lease.isHeld(epoch), phases);
+
+            // This persists the epoch, adds the virtual IP, appends the takeover entries, and opens the gate.
+            Duration startTimeout = Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS));
+            Path leaderLog = host.store().leaderLog(epoch);
+            StandbyPromotion.Result promoted = new StandbyPromotion(virtualIp, startTimeout, lost)
+                    .run(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, proxied, phases);
+            listening = true;
+            Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
+
+            // The proxy admits the clients only when mfsmaster has their append reservations.
+            Set<Long> carriedOver = proxied ? reservations.restore(fetched) : Set.of();
+            Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
+            var previous = new PreviousMaster(
+                    promoted.inherited(), promoted.mounts(), chunks, carriedOver, evidence, recovery.outage());
+            recovery.start(previous, standby, launcher);
+
+            var active = new ActiveMaster(
+                    standby,
+                    promoted.leaderLog(),
+                    recovery,
+                    settings.synchronous(),
+                    launcher.nodeAddress(),
+                    virtualIp,
+                    host.connections(),
+                    cluster);
+            active.start();
+            // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
+            var _ = master.stopped().thenRun(() -> lease.onMasterStopped(master, epoch));
+            int unverified = chunks.unverified().size();
+            boolean cold = lifecycle.coldStart().isCold();
+            cluster.history().add(request.toRecord(adoption, listeningAt, promoted.idsAreSafe(), unverified, cold));
+            active.scheduleEndOfOverrides(launcher);
+            return active;
+        } finally {
+            if (!listening) {
+                lease.forgetProcess();
+                lease.kill(master);
+                recovery.close();
+            }
+        }
+    }
+
+    /** Brings mfsmaster's configuration, the firewall and the interposer up to date. */
+    private void configure(
+            Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption, Config settings)
+            throws IOException {
+        MasterLauncher launcher = host.launcher();
+        GuardedMaster master = standby.master();
+        // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
+        if (request.previousLeader().isEmpty() && launcher.configStore().rereadUnlessApplied()) {
+            launcher.configChanged();
+        }
+        launcher.reloadIfChanged(standby.replica().directory(), master);
+        if (settings.cluster().isExternal() && adoption.isEmpty()) {
+            prepareFirewall();
+        }
+        Optional<String> unheld = master.interposer().problem();
+        if (settings.synchronous() == SynchronousStandbys.Mode.STRICT && unheld.isPresent()) {
+            throw new IOException("SYNCHRONOUS is strict, but replies cannot be held: " + unheld.get());
+        }
+        SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
+    }
+
+    private LostTail lostTail(TakeoverRequest request) {
+        Optional<PeerTable.LastSeen> heartbeat = cluster.peers().leaderHeartbeat();
+        return request.lostTail(
+                heartbeat.map(seen -> seen.status().position()),
+                Duration.ofMillis(heartbeat.map(PeerTable.LastSeen::ageMillis).orElse(0L)),
+                Duration.ofMillis(config.get().value(Key.LEASE_MILLIS)));
+    }
+
+    /**
+     * Installs the firewall rules. A failure does not abort the takeover: without the rules, clients only take longer
+     * to recover from the next failure.
+     */
+    private void prepareFirewall() {
+        try {
+            host.virtualIp().prepareTakeover();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not install the firewall rules for the virtual IP", e);
+        }
+    }
+
+    /** Returns why this node must not be elected after a failed takeover, or empty if no backoff is in effect. */
+    public Optional<String> blocker() {
+        return backoff.blocker();
+    }
+}

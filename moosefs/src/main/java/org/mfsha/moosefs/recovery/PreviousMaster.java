@@ -1,0 +1,74 @@
+package org.mfsha.moosefs.recovery;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.PreviousMounts;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+
+/**
+ * Everything that a recovery knows about the previous master. It determines which protections apply. Immutable.
+ *
+ * <pre>
+ * kind of takeover                      CHANGELOG_COMPLETE  REPLIES_DELIVERED  carriedOver
+ * switchover; adoption                  yes                 yes                usually all sessions
+ * switchover during a recovery          yes                 no                 sessions that had returned
+ * crash, with a synchronous standby     yes                 no                 none
+ * other crash; forced; rollback         no                  no                 none
+ * </pre>
+ *
+ * <p>All protections that are not mentioned here apply after every kind of takeover.
+ *
+ * @param inherited the state of its clients, as derived from the changelog
+ * @param chunks what the takeover has done about its unfinished chunk operations; writes to undone chunks fail
+ * @param carriedOver the sessions whose append reservations the new master has, so that no append waits for them
+ * @param outage upper bound for how long the clients have been without a master
+ */
+public record PreviousMaster(
+        InheritedState inherited,
+        PreviousMounts mounts,
+        ChunkResolution chunks,
+        Set<Long> carriedOver,
+        Set<Evidence> evidence,
+        Duration outage) {
+    /** A proven fact about how the previous master has stopped. Without it, the recovery assumes the worst. */
+    public enum Evidence {
+        /**
+         * The changelog has every acknowledged entry. Otherwise the end of a write may be missing, so
+         * {@link InheritedLocks} waits less long for it, and {@link ChunkRepair} is more cautious.
+         */
+        CHANGELOG_COMPLETE,
+        /** The replies to all logged changes were sent, so {@link ResentRequests} checks only late mounts. */
+        REPLIES_DELIVERED
+    }
+
+    /** Copies the sets. */
+    public PreviousMaster {
+        carriedOver = Set.copyOf(carriedOver);
+        evidence = Set.copyOf(evidence);
+    }
+
+    /**
+     * Returns the sessions that disconnected while that master was still serving, each with the time since then. No
+     * append or truncation waits for them, and they are not reported. The recovery still gives them time to reconnect,
+     * so that it can fail their resent requests and overtaken writes.
+     */
+    public Map<Long, Duration> departed() {
+        return mounts.departed(outage, carriedOver);
+    }
+
+    /** Returns the sessions that may hold append reservations which the new master does not know. */
+    public Set<Long> notCarriedOver() {
+        Map<Long, Duration> departed = departed();
+        return inherited.sessions().stream()
+                .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Returns whether the new master knows every append that the previous one has acknowledged. */
+    public boolean appendsPreserved() {
+        return evidence.contains(Evidence.CHANGELOG_COMPLETE) && carriedOver.containsAll(inherited.sessions());
+    }
+}
