@@ -22,7 +22,7 @@ body:
     attributes:
       label: Environment
       description: >-
-        Paste the output of `mfsha version`, `mfsmaster -v` and `uname -r`. Name the distribution, and state whether
+        Paste the output of `mfsha --version`, `mfsmaster -v` and `uname -r`. Name the distribution, and state whether
         the nodes are physical hosts, virtual machines or containers.
       render: text
     validations: {required: true}

@@ -185,7 +185,6 @@ groups:
       command: "mfsha resume"
 
   - alert: MfshaProblem
-    # Agents of release 0.1.0 have no severity label.
     expr: max by (job, instance, id) (mfsha_problems{severity!="critical"}) > 0
     for: 30m
     labels:

@@ -43,19 +43,9 @@
 - name: Restart the agent if a setting requires it or if it runs an old version
   when: mfsha_reload.rc | default(0) != 0 or 'agent-outdated' in mfsha_problem_ids
   block:
-    # The installed release can be 0.2.0, which has neither option, nor the checks that they turn off.
-    - name: Read the options of the installed release
-      ansible.builtin.command: mfsha step-down --help
-      register: mfsha_step_down_help
-      changed_when: false
-      check_mode: false
-
     - name: Obtain a restart permit, and switch over if this node is the leader
       ansible.builtin.command:
-        argv: >-
-          {{ ['mfsha', 'step-down'] + mfsha_step_down_options | select('in', mfsha_step_down_help.stdout) | list }}
-      vars:
-        mfsha_step_down_options: "{{ ['--agent-only'] + (['--allow-outage'] if mfsha_allow_outage else []) }}"
+        argv: "{{ ['mfsha', 'step-down', '--agent-only'] + (['--allow-outage'] if mfsha_allow_outage else []) }}"
       changed_when: true
 
     - name: Restart the agent

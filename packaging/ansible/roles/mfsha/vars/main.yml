@@ -15,14 +15,13 @@ mfsha_fixed_settings:
   KEY_FILE: /etc/mfs/mfsha.key
   LEASE_MILLIS: "500"
   VIRTUAL_IP: ""
-# These match the tags in the output of `mfsha member add` and `mfsha reload`. The prose is that of 0.1.0, which has no
-# tags, and is found only before its upgrade. A change of a fixed key or of mfsmaster's ports is unsafe.
-mfsha_no_heartbeat: '\[no-heartbeat\]|no heartbeat received'
-mfsha_unchanged: '\[unchanged\]|^no settings have changed'
-mfsha_restart_required: '\[restart-required:|restart the agent on this node'
+# These match the tags in the output of `mfsha member add` and `mfsha reload`. A change of a fixed key
+# or of mfsmaster's ports is unsafe.
+mfsha_no_heartbeat: '\[no-heartbeat\]'
+mfsha_unchanged: '\[unchanged\]'
+mfsha_restart_required: '\[restart-required:'
 mfsha_fixed_keys: "({{ mfsha_fixed_settings | join('|') }})"
-mfsha_unsafe_change: '\[restart-required:{{ mfsha_fixed_keys }}\]|\[ports-changed\]|
-  {{ mfsha_fixed_keys }} has changed| the ports in '
+mfsha_unsafe_change: '\[restart-required:{{ mfsha_fixed_keys }}\]|\[ports-changed\]'
 
 # The requested settings as strings. An empty string unsets a key. YAML parses on and off as booleans.
 mfsha_wanted: >-

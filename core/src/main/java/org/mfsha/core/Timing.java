@@ -56,7 +56,15 @@ public record Timing(
 
     /** Returns the profile for a local network, with a lease of 500 ms. */
     public static Timing lan() {
-        return ofMillis(500, 100, 500, 50);
+        return ofLease(500, 500);
+    }
+
+    /**
+     * Returns the timing for a lease and a detection timeout in milliseconds. The leader renews the lease five times in
+     * its duration. The margin covers clock rates that differ by 10 %, and at least the guard's time to stop mfsmaster.
+     */
+    public static Timing ofLease(long lease, long detection) {
+        return ofMillis(lease, lease / 5, detection, Math.max(50, lease / 10));
     }
 
     /**

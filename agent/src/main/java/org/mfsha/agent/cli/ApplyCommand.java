@@ -1,14 +1,10 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "apply",
@@ -23,29 +19,20 @@ import picocli.CommandLine.Spec;
                     + "comes back, and cannot take over until it has done so.",
             ""
         })
-final class ApplyCommand implements Callable<Integer> {
+final class ApplyCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Option(names = "--dry-run", description = "only validate the files and show the changes")
     private boolean dryRun;
 
     @Mixin
-    private AgentOptions agent;
-
-    @Mixin
     private OutageOption outage;
-
-    @Spec
-    private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(agent.request(Api.APPLY, new Api.Apply(true), TIMEOUT));
-        out.flush();
+        out().println(agent.request(Api.APPLY, new Api.Apply(true), TIMEOUT));
         outage.check(agent.risks().risksOfApplying());
-        out.println(dryRun ? "Nothing was changed" : agent.request(Api.APPLY, new Api.Apply(false), TIMEOUT));
-        out.flush();
+        out().println(dryRun ? "Nothing was changed" : agent.request(Api.APPLY, new Api.Apply(false), TIMEOUT));
         return ExitStatus.OK;
     }
 }

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.backup.archive.Archive;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
@@ -17,13 +16,11 @@ import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import tools.jackson.jr.ob.JSON;
 
 @Command(name = "list", description = "List the versions and times that can be restored, and all files in the archive.")
-final class ArchiveListCommand implements Callable<Integer> {
+final class ArchiveListCommand extends BaseCommand {
     @Mixin
     private ArchiveOptions archiveOptions;
 
@@ -33,9 +30,6 @@ final class ArchiveListCommand implements Callable<Integer> {
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
         return archiveOptions.withCatalogue(this::list);
@@ -43,13 +37,12 @@ final class ArchiveListCommand implements Callable<Integer> {
 
     private int list(Catalogue catalogue) throws IOException {
         Timeline timeline = epochOption.timelineOf(catalogue);
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         if (json) {
             out.println(JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(toJson(catalogue, timeline)));
         } else {
             print(catalogue, timeline, out);
         }
-        out.flush();
         return ExitStatus.OK;
     }
 

@@ -2,25 +2,19 @@ package org.mfsha.agent.cli;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "verify",
         description = "Check the integrity of every file in the archive. The exit status is 8 if any file is corrupt.")
-final class ArchiveVerifyCommand implements Callable<Integer> {
+final class ArchiveVerifyCommand extends BaseCommand {
     @Mixin
     private ArchiveOptions archiveOptions;
-
-    @Spec
-    private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {

@@ -3,6 +3,9 @@ package org.mfsha.agent.cli;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.status.ProgramVersion;
+import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.Printable;
 import picocli.CommandLine;
@@ -83,8 +86,15 @@ public final class Cli {
         commandLine
                 .getHelpSectionMap()
                 .put(CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> commandList(daemon));
-        commandLine.getCommandSpec().version(VersionCommand.text());
-        return commandLine.execute(arguments);
+        commandLine.getCommandSpec().version(versionText());
+        int status = commandLine.execute(arguments);
+        out.flush();
+        err.flush();
+        return status;
+    }
+
+    static String versionText() {
+        return "mfsha " + ProgramVersion.get() + ", Java " + Runtime.version();
     }
 
     private static String name(Object command) {
@@ -118,13 +128,12 @@ public final class Cli {
                 new Entry("Monitoring", new HistoryCommand(), "list the takeovers"),
                 new Entry("Monitoring", new VerifyCommand(), "compare a standby's metadata with the leader's"),
                 new Entry("Monitoring", new SupportBundleCommand(), "collect information for a bug report"),
-                new Entry("Monitoring", new VersionCommand(), "print the version"),
                 new Entry("Maintenance", new SwitchoverCommand(), "move the master to another node"),
                 new Entry("Maintenance", new StepDownCommand(), "prepare this node for a restart"),
                 new Entry("Maintenance", new MaintenanceCommand(), "keep a node from becoming the leader"),
                 new Entry("Maintenance", new PauseCommand(), "disable automatic failover for a time"),
                 new Entry("Maintenance", new ResumeCommand(), "enable automatic failover again"),
-                new Entry("Maintenance", new MemberCommand(), "list, add, remove or prefer nodes"),
+                new Entry("Maintenance", new MemberCommand(), "add, remove or prefer nodes"),
                 new Entry("Maintenance", new ApplyCommand(), "distribute this node's configuration"),
                 new Entry("Maintenance", new ReloadCommand(), "reload this node's mfsha.cfg"),
                 new Entry("Maintenance", new KeygenCommand(), "create a cluster key"),
@@ -156,16 +165,19 @@ public final class Cli {
         return text.toString();
     }
 
+    /** Prints an expected failure as a message, and any other with its stack trace. Returns the exit status. */
     private static int reportFailure(Exception e, CommandLine command) {
         String name = command.getCommandSpec().qualifiedName();
-        if (e instanceof CommandException failure) {
+        if (e instanceof RuntimeException) {
+            e.printStackTrace(command.getErr());
+            command.getErr().println(name + ": internal error; please report the stack trace above as a bug");
+        } else {
             Failures.message(e).lines().forEach(text -> command.getErr().println(name + ": " + Printable.lines(text)));
-            command.getErr().flush();
-            return failure.exitStatus();
         }
-        e.printStackTrace(command.getErr());
-        command.getErr().println(name + ": internal error; please report the stack trace above as a bug");
-        command.getErr().flush();
-        return ExitStatus.FAILED;
+        return switch (e) {
+            case CommandException failure -> failure.exitStatus();
+            case ConfigException _, KeyException _ -> ExitStatus.CONFIGURATION;
+            default -> ExitStatus.FAILED;
+        };
     }
 }

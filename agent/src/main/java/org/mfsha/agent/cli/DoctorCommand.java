@@ -1,12 +1,10 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.admin.doctor.Check;
 import org.mfsha.agent.admin.doctor.ClusterChecks;
 import org.mfsha.agent.admin.doctor.ConfigurationCheck;
@@ -18,10 +16,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "doctor",
@@ -29,24 +24,16 @@ import picocli.CommandLine.Spec;
                 + "the cluster too. Prints each problem with its impact and a remedy. Nothing is modified. "
                 + "The exit status is 10 if there are critical problems, 9 if there are only warnings, and 0 "
                 + "otherwise.")
-final class DoctorCommand implements Callable<Integer> {
+final class DoctorCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
         DoctorReport report = DoctorReport.of(checks(agent.configFile()));
-        PrintWriter out = spec.commandLine().getOut();
-        out.print(json ? RecordJson.pretty(report.toMap()) + "\n" : report.text());
-        out.flush();
+        out().print(json ? RecordJson.pretty(report.toMap()) + "\n" : report.text());
         return report.worst()
                 .map(severity -> switch (severity) {
                     case CRITICAL -> ExitStatus.CRITICAL;

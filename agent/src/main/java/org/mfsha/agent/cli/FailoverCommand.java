@@ -1,15 +1,11 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "failover",
@@ -17,24 +13,17 @@ import picocli.CommandLine.Spec;
                 + "no leader because the nodes that have the most recent changes will not come back. The "
                 + "command first shows what would be lost. A quorum is still required. Changes that a "
                 + "reachable node can send are preserved.")
-final class FailoverCommand implements Callable<Integer> {
+final class FailoverCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(70);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Mixin
     private DataLossOptions dataLoss;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
         FailoverPreview preview = agent.request(Api.FAILOVER_PREVIEW, Api.EMPTY, TIMEOUT);
         dataLoss.confirm(preview.format(Instant.now()), preview.node());
-        agent.executeWithProgress(out, Api.FAILOVER, new Api.Failover(preview.reason()), TIMEOUT);
+        agent.executeWithProgress(out(), Api.FAILOVER, new Api.Failover(preview.reason()), TIMEOUT);
         return ExitStatus.OK;
     }
 }

@@ -1,15 +1,11 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.NewClusterPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "force-new-cluster",
@@ -17,24 +13,17 @@ import picocli.CommandLine.Spec;
                 + "this on a remote standby or a surviving candidate when the quorum is permanently lost. "
                 + "The command first shows what would be lost. All other nodes are excluded permanently, and "
                 + "stop serving as soon as they can reach this node. Make sure that they are not serving now.")
-final class ForceNewClusterCommand implements Callable<Integer> {
+final class ForceNewClusterCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Mixin
     private DataLossOptions dataLoss;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
         NewClusterPreview preview = agent.request(Api.NEW_CLUSTER_PREVIEW, Api.EMPTY, TIMEOUT);
         dataLoss.confirm(preview.format(Instant.now()), preview.node());
-        agent.executeWithProgress(out, Api.NEW_CLUSTER, new Api.NewCluster(preview.position()), TIMEOUT);
+        agent.executeWithProgress(out(), Api.NEW_CLUSTER, new Api.NewCluster(preview.position()), TIMEOUT);
         return ExitStatus.OK;
     }
 }

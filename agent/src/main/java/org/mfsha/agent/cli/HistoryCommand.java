@@ -4,18 +4,13 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "history",
@@ -31,12 +26,9 @@ import picocli.CommandLine.Spec;
                             + "rollback`).",
                     ""
         })
-final class HistoryCommand implements Callable<Integer> {
+final class HistoryCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_VERIFICATIONS = 10;
-
-    @Mixin
-    private AgentOptions agent;
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
@@ -49,18 +41,14 @@ final class HistoryCommand implements Callable<Integer> {
                     + "this epoch; run this on the node that had the changes")
     private Optional<Long> lostEpoch = Optional.empty();
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         if (lostEpoch.isPresent()) {
             printLost(lostEpoch.get(), out);
         } else {
             printTakeovers(out);
         }
-        out.flush();
         return ExitStatus.OK;
     }
 
@@ -85,7 +73,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     private void printLost(long epoch, PrintWriter out) throws CommandException {
         if (epoch < 1) {
-            throw new ParameterException(spec.commandLine(), "--lost " + epoch + ": the epoch must be at least 1");
+            throw usageError("--lost " + epoch + ": the epoch must be at least 1");
         }
         LostChangeList all = fetchLostChanges(epoch, 0);
         LostChangeList page = all;

@@ -9,7 +9,6 @@ import java.nio.charset.Charset;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.ClusterInit;
 import org.mfsha.agent.cli.setup.HostNetwork;
 import org.mfsha.agent.cli.setup.InitOptions;
@@ -24,9 +23,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "init",
@@ -34,7 +31,7 @@ import picocli.CommandLine.Spec;
                 + "run this command on its host. Writes the configuration file and the cluster key, and "
                 + "prints the next steps. It does not start any service or overwrite existing settings. "
                 + "Prompts for values that are not given as options.")
-final class InitCommand implements Callable<Integer> {
+final class InitCommand extends BaseCommand {
     @Mixin
     private SetupOptions setupOptions;
 
@@ -74,12 +71,9 @@ final class InitCommand implements Callable<Integer> {
                     + "outdated metadata deliberately")
     private boolean importOnly;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         try {
             if (importOnly) {
                 permitImport(new ConfigReader().read(setupOptions.configFile()), out);

@@ -6,7 +6,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.JoinToken;
 import org.mfsha.agent.cli.setup.SetupException;
 import org.mfsha.agent.cluster.crypto.KeyException;
@@ -14,21 +13,15 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "invite",
         description = "Print a join token, which `mfsha join` uses to set up another host as a node, for "
                 + "example: `mfsha invite | ssh root@NODE mfsha join`. The token contains the cluster key "
                 + "and must be kept secret.")
-final class InviteCommand implements Callable<Integer> {
+final class InviteCommand extends AgentCommand {
     private static final Path STDOUT = Path.of("/proc/self/fd/1");
-
-    @Mixin
-    private AgentOptions agent;
 
     @Option(
             names = "--into",
@@ -49,9 +42,6 @@ final class InviteCommand implements Callable<Integer> {
     @Option(names = "--remote", description = "with --for: the new node is a remote standby instead of a candidate")
     private boolean remote;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
         try {
@@ -63,8 +53,8 @@ final class InviteCommand implements Callable<Integer> {
                 write(file.get(), token);
             } else {
                 requirePrivateOutput();
-                spec.commandLine().getOut().print(token);
-                spec.commandLine().getOut().flush();
+                out().print(token);
+                out().flush();
             }
             return ExitStatus.OK;
         } catch (ConfigException | KeyException e) {

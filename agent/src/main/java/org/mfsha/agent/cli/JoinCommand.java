@@ -2,7 +2,6 @@ package org.mfsha.agent.cli;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.HostNetwork;
 import org.mfsha.agent.cli.setup.JoinToken;
 import org.mfsha.agent.cli.setup.NewNode;
@@ -24,10 +22,8 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.SettingsFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "join",
@@ -35,7 +31,7 @@ import picocli.CommandLine.Spec;
                 + "invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | "
                 + "mfsha join`. A candidate also receives the MooseFS configuration files that it lacks. It "
                 + "does not start any service or overwrite existing settings.")
-final class JoinCommand implements Callable<Integer> {
+final class JoinCommand extends BaseCommand {
     @Mixin
     private SetupOptions setupOptions;
 
@@ -51,20 +47,16 @@ final class JoinCommand implements Callable<Integer> {
             description = "read the join token from a file instead of standard input")
     private Optional<Path> file = Optional.empty();
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
         try {
             NewNode.requireUnconfigured(setupOptions.configFile());
             JoinToken token = JoinToken.parse(readToken());
             List<Path> created = new ArrayList<>();
             NewNode node = write(token, created);
-            created.forEach(path -> out.println("Copied " + path + " from the cluster."));
-            out.print(SetupReport.forJoinedNode(node, setupOptions.configFile()));
-            out.flush();
+            created.forEach(path -> out().println("Copied " + path + " from the cluster."));
+            out().print(SetupReport.forJoinedNode(node, setupOptions.configFile()));
+            out().flush();
             return ExitStatus.OK;
         } catch (ConfigException | KeyException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cli.setup.LeaveRules;
 import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.cluster.rpc.Api;
@@ -17,14 +16,10 @@ import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
-import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.replica.Eligibility.Reason;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "leave",
@@ -33,12 +28,9 @@ import picocli.CommandLine.Spec;
                 + "--master on the leader, and then without it on all other nodes. If it is interrupted, run "
                 + "it again.")
 @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
-final class LeaveCommand implements Callable<Integer> {
+final class LeaveCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(50);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Mixin
     private DataLossOptions dataLoss;
@@ -73,42 +65,33 @@ final class LeaveCommand implements Callable<Integer> {
                     + "take over again; start the agent first")
     private boolean cancel;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
-    public Integer call() throws CommandException, InterruptedException {
+    public Integer call() throws CommandException, InterruptedException, IOException, ConfigException {
         var rules = new LeaveRules(master, force, metadata, skipped);
         Optional<String> usageError = rules.usageError();
         if (usageError.isPresent()) {
-            throw new ParameterException(spec.commandLine(), usageError.get());
+            throw usageError(usageError.get());
         }
         if (cancel && master) {
-            throw new ParameterException(spec.commandLine(), "--cancel cannot be combined with --master");
+            throw usageError("--cancel cannot be combined with --master");
         }
-        try {
-            var leave = new NodeLeave(agent.configFile(), rules, this::print);
-            if (cancel) {
-                cancel(leave);
-                return ExitStatus.OK;
-            }
-            if (NodeLeave.isCommitted(agent.configFile())) {
-                print("Completing an interrupted run of this command.");
-            } else {
-                confirm(leave, consequence(leave, checkedStatus(leave)));
-                try (Closeable _ = leave.excludeOtherRuns()) {
-                    // Checked again, because the operator may have taken minutes to confirm.
-                    Optional<Status> status = checkedStatus(leave);
-                    leave.commit(master && status.isPresent() ? Optional.of(dissolve(leave, status.get())) : status);
-                }
-            }
-            leave.finish();
+        var leave = new NodeLeave(agent.configFile(), rules, this::print);
+        if (cancel) {
+            cancel(leave);
             return ExitStatus.OK;
-        } catch (ConfigException e) {
-            throw new CommandException(ExitStatus.CONFIGURATION, e);
-        } catch (IOException e) {
-            throw new CommandException(ExitStatus.FAILED, e);
         }
+        if (NodeLeave.isCommitted(agent.configFile())) {
+            print("Completing an interrupted run of this command.");
+        } else {
+            confirm(leave, consequence(leave, checkedStatus(leave)));
+            try (Closeable _ = leave.excludeOtherRuns()) {
+                // Checked again, because the operator may have taken minutes to confirm.
+                Optional<Status> status = checkedStatus(leave);
+                leave.commit(master && status.isPresent() ? Optional.of(dissolve(leave, status.get())) : status);
+            }
+        }
+        leave.finish();
+        return ExitStatus.OK;
     }
 
     private Optional<Status> checkedStatus(NodeLeave leave) throws CommandException, IOException {
@@ -159,9 +142,8 @@ final class LeaveCommand implements Callable<Integer> {
      */
     private Status dissolve(NodeLeave leave, Status before) throws CommandException, IOException, InterruptedException {
         for (NodeStatus node : LeaveRules.otherReplicas(before)) {
-            if (node.reachable() && !setDissolved(node, true).equals(Api.SetMaintenance.DISSOLVED)) {
-                print("WARNING: " + node.name() + " runs an older release, and is only in maintenance mode. Do NOT end"
-                        + " that mode, although `mfsha status` advises it.");
+            if (node.reachable()) {
+                setDissolved(node, true);
             }
         }
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -189,9 +171,7 @@ final class LeaveCommand implements Callable<Integer> {
         try (Closeable _ = leave.excludeOtherRuns()) {
             leave.forgetLastLeader();
             for (NodeStatus node : LeaveRules.otherReplicas(status)) {
-                // An agent of 0.2.0 reports only the text of the reason.
-                if (node.isBlockedBy(Reason.DISSOLVED)
-                        || node.notReadyReason().orElse("").contains(Dissolution.REASON)) {
+                if (node.isBlockedBy(Reason.DISSOLVED)) {
                     print(setDissolved(node, false));
                 } else if (!node.reachable()) {
                     print(node.name() + " is unreachable: run this command again when it has returned");
@@ -233,7 +213,6 @@ final class LeaveCommand implements Callable<Integer> {
     }
 
     private void print(String line) {
-        spec.commandLine().getOut().println(line);
-        spec.commandLine().getOut().flush();
+        out().println(line);
     }
 }

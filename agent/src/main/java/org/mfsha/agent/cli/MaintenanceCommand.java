@@ -1,19 +1,14 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Disruption;
 import org.mfsha.agent.cluster.status.Risk;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "maintenance",
@@ -21,12 +16,9 @@ import picocli.CommandLine.Spec;
                 + "leader, even if no other candidate is available, but it still replicates from the leader "
                 + "and votes. If the node is the leader, a switchover is performed first. The mode persists "
                 + "across restarts.")
-final class MaintenanceCommand implements Callable<Integer> {
+final class MaintenanceCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> STATES = List.of("on", "off");
-
-    @Mixin
-    private AgentOptions agent;
 
     @Mixin
     private OutageOption outage;
@@ -47,25 +39,20 @@ final class MaintenanceCommand implements Callable<Integer> {
             description = "reason for the maintenance, shown to other operators")
     private String reason;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
         if (!STATES.contains(state)) {
-            throw new ParameterException(spec.commandLine(), "invalid state '" + state + "': expected on or off");
+            throw usageError("invalid state '" + state + "': expected on or off");
         }
         var request = new Api.SetMaintenance(node, state.equals("on"), CurrentUser.name(), reason);
         var disruption = new Disruption.Maintenance(node);
         if (request.enabled()) {
             outage.check(agent.risks().risksOf(disruption));
         }
-        PrintWriter out = spec.commandLine().getOut();
-        agent.executeWithProgress(out, Api.MAINTENANCE, request, TIMEOUT);
+        agent.executeWithProgress(out(), Api.MAINTENANCE, request, TIMEOUT);
         List<Risk> risks = request.enabled() ? agent.risks().risksOf(disruption) : List.of();
         if (!risks.isEmpty()) {
-            out.println("WARNING: " + Risk.describe(risks));
-            out.flush();
+            out().println("WARNING: " + Risk.describe(risks));
         }
         return ExitStatus.OK;
     }

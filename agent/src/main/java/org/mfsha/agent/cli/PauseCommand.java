@@ -35,7 +35,7 @@ final class PauseCommand extends SimpleCommand<Api.Pause> {
 
     @Override
     Api.Pause request() {
-        long millis = DurationConverter.parseOption(spec().commandLine(), "--for", duration)
+        long millis = DurationConverter.parseOption(spec.commandLine(), "--for", duration)
                 .toMillis();
         return new Api.Pause(millis, CurrentUser.name(), reason);
     }

@@ -22,7 +22,7 @@ final class Polling {
      *
      * @throws CommandException with that message, if the timeout has elapsed
      */
-    void pause(String message) throws CommandException {
+    void pause(String message) throws CommandException, InterruptedException {
         if (System.nanoTime() - startNanos > timeout.toNanos()) {
             throw new CommandException(
                     ExitStatus.FAILED, "gave up after " + timeout.toMinutes() + " minutes: " + message);
@@ -36,12 +36,7 @@ final class Polling {
     }
 
     /** Waits until the next poll is due. */
-    void pause() throws CommandException {
-        try {
-            Thread.sleep(INTERVAL);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CommandException(ExitStatus.FAILED, "the command was interrupted");
-        }
+    void pause() throws CommandException, InterruptedException {
+        Thread.sleep(INTERVAL);
     }
 }

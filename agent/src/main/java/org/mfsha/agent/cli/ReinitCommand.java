@@ -1,46 +1,34 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "reinit",
         description = "Rebuild this standby from the leader's metadata. Its current replica stays in use until the "
                 + "new one is loaded, and is then moved to the archive. Requires a serving leader, and memory for a "
                 + "second mfsmaster.")
-final class ReinitCommand implements Callable<Integer> {
+final class ReinitCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
     private static final Duration REBUILD_TIMEOUT = Duration.ofHours(6);
 
     @Mixin
-    private AgentOptions agent;
-
-    @Mixin
     private DataLossOptions dataLoss;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
-    public Integer call() throws CommandException {
+    public Integer call() throws CommandException, InterruptedException {
         dataLoss.confirm(
                 agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT),
                 agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT).node());
-        PrintWriter out = spec.commandLine().getOut();
-        var polling = new Polling(out, REBUILD_TIMEOUT);
+        var polling = new Polling(out(), REBUILD_TIMEOUT);
         String step = agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT);
         while (!step.isEmpty()) {
             polling.pause(step + " ...");
             step = agent.request(Api.REINIT_STATE, Api.EMPTY, TIMEOUT);
         }
-        out.println("the new replica is in use");
-        out.flush();
+        out().println("the new replica is in use");
         return ExitStatus.OK;
     }
 }

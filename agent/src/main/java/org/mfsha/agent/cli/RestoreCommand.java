@@ -2,7 +2,6 @@ package org.mfsha.agent.cli;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
 import org.mfsha.agent.backup.archive.Timeline;
@@ -11,9 +10,7 @@ import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.moosefs.files.MetadataFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "restore",
@@ -30,7 +27,7 @@ import picocli.CommandLine.Spec;
                             + "unmount all clients before you use it: they could overwrite other files.",
                     ""
         })
-final class RestoreCommand implements Callable<Integer> {
+final class RestoreCommand extends BaseCommand {
     @Mixin
     private RestoreOptions options;
 
@@ -47,9 +44,6 @@ final class RestoreCommand implements Callable<Integer> {
             description = "output directory, which must be empty or not exist; only root may be able to modify it and"
                     + " its parents")
     private Path into;
-
-    @Spec
-    private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {

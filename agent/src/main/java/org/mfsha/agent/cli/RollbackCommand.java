@@ -2,7 +2,6 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.backup.archive.Timeline;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Disruption;
@@ -10,8 +9,6 @@ import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.RiskRule;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "rollback",
@@ -20,7 +17,7 @@ import picocli.CommandLine.Spec;
                 + "changes stay in the archive. If the command is interrupted, the agent continues; run it "
                 + "again without --yes to see the progress. The command succeeds when a standby has the restored "
                 + "metadata too.")
-final class RollbackCommand implements Callable<Integer> {
+final class RollbackCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** The longest wait for a standby to get the restored metadata. It allows for the download of large metadata. */
@@ -33,16 +30,10 @@ final class RollbackCommand implements Callable<Integer> {
     private EpochOption epochOption;
 
     @Mixin
-    private AgentOptions agent;
-
-    @Mixin
     private DataLossOptions dataLoss;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
-    public Integer call() throws CommandException {
+    public Integer call() throws CommandException, InterruptedException {
         Api.RollbackState state = agent.request(Api.ROLLBACK_STATE, Api.EMPTY, TIMEOUT);
         if (state.running()) {
             print("A rollback is already in progress. Waiting for it instead of starting another.");
@@ -70,8 +61,8 @@ final class RollbackCommand implements Callable<Integer> {
      * Waits until a standby has the restored metadata. Before that, the rollback would be undone if this host were lost
      * and the operator forced a failover.
      */
-    private void awaitSecondCopy() throws CommandException {
-        var polling = new Polling(spec.commandLine().getOut(), COPY_TIMEOUT);
+    private void awaitSecondCopy() throws CommandException, InterruptedException {
+        var polling = new Polling(out(), COPY_TIMEOUT);
         RiskRule rule = agent.risks();
         long epoch = rule.status().epoch();
         while (!rule.hasSecondCopy(epoch)) {
@@ -112,7 +103,6 @@ final class RollbackCommand implements Callable<Integer> {
     }
 
     private void print(String line) {
-        spec.commandLine().getOut().println(line);
-        spec.commandLine().getOut().flush();
+        out().println(line);
     }
 }

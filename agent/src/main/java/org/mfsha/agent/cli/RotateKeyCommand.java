@@ -1,11 +1,9 @@
 package org.mfsha.agent.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
@@ -13,9 +11,6 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "rotate-key",
@@ -31,22 +26,15 @@ final class RotateKeyCommand {
             description = "Read a new key from standard input, add it to this node's key file, and reload the "
                     + "agent. The node then accepts both keys, and uses the new one for every node that has "
                     + "it. It is safe to run the command again.")
-    static final class Start implements Callable<Integer> {
-        @Mixin
-        private AgentOptions agent;
-
-        @Spec
-        private CommandSpec spec;
+    static final class Start extends AgentCommand {
 
         @Override
         public Integer call() throws CommandException {
-            PrintWriter out = spec.commandLine().getOut();
             try {
                 Path file = ConfigReader.keyFile(new ConfigReader().readExplicitSettings(agent.configFile()));
                 String text = new String(System.in.readNBytes(KeyFile.MAX_BYTES), StandardCharsets.ISO_8859_1);
                 ClusterKey added = KeyFile.addNewKey(file, text);
-                out.println(file + " now contains the key " + added.fingerprint());
-                out.flush();
+                out().println(file + " now contains the key " + added.fingerprint());
             } catch (ConfigException | KeyException | IOException e) {
                 throw new CommandException(ExitStatus.CONFIGURATION, e);
             }

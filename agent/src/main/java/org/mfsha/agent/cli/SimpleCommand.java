@@ -1,27 +1,16 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.OperationType;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Base class for commands that run one agent operation and print its result.
  *
  * @param <Q> the type of the request
  */
-abstract class SimpleCommand<Q extends Record> implements Callable<Integer> {
+abstract class SimpleCommand<Q extends Record> extends AgentCommand {
     private final OperationType<Q, String> type;
     private final Duration timeout;
-
-    @Mixin
-    private AgentOptions agent;
-
-    @Spec
-    private CommandSpec spec;
 
     /** @param timeout the maximum time to wait for the agent's reply */
     SimpleCommand(OperationType<Q, String> type, Duration timeout) {
@@ -29,18 +18,12 @@ abstract class SimpleCommand<Q extends Record> implements Callable<Integer> {
         this.timeout = timeout;
     }
 
-    final CommandSpec spec() {
-        return spec;
-    }
-
     /** Builds the request from the command line. */
     abstract Q request();
 
     @Override
     public final Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(agent.request(type, request(), timeout));
-        out.flush();
+        out().println(agent.request(type, request(), timeout));
         return ExitStatus.OK;
     }
 }

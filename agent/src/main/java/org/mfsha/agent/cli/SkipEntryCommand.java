@@ -1,14 +1,10 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "skip-entry",
@@ -23,7 +19,7 @@ import picocli.CommandLine.Spec;
                             + "text. Later entries may have to be skipped too; see --all.",
                     ""
         })
-final class SkipEntryCommand implements Callable<Integer> {
+final class SkipEntryCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LOAD_TIMEOUT = Duration.ofHours(6);
 
@@ -33,9 +29,6 @@ final class SkipEntryCommand implements Callable<Integer> {
      */
     private static final int MAX_SKIPPED = 100;
 
-    @Mixin
-    private AgentOptions agent;
-
     @Parameters(index = "0", paramLabel = "VERSION", description = "version of the changelog entry to skip")
     private long version;
 
@@ -44,9 +37,6 @@ final class SkipEntryCommand implements Callable<Integer> {
             description = "also show and skip the later entries that fail, until the standby has loaded; stops after "
                     + MAX_SKIPPED + " entries")
     private boolean all;
-
-    @Spec
-    private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {
@@ -79,7 +69,6 @@ final class SkipEntryCommand implements Callable<Integer> {
     }
 
     private void print(String line) {
-        spec.commandLine().getOut().println(line);
-        spec.commandLine().getOut().flush();
+        out().println(line);
     }
 }

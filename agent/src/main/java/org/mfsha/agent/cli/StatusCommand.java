@@ -6,18 +6,13 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.Terminal;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "status",
@@ -37,11 +32,8 @@ import picocli.CommandLine.Spec;
                             + "witness; unreachable.",
                     ""
         })
-final class StatusCommand implements Callable<Integer> {
+final class StatusCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
@@ -51,12 +43,9 @@ final class StatusCommand implements Callable<Integer> {
             description = "refresh the status every second until interrupted with Ctrl-C")
     private boolean watch;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException, InterruptedException {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = out();
         Optional<Terminal> terminal = Terminal.ofOutput();
         AnsiStyle style = AnsiStyle.detect(terminal.isPresent(), System.getenv());
         if (watch) {
@@ -74,10 +63,8 @@ final class StatusCommand implements Callable<Integer> {
 
     private int watch(PrintWriter out, Optional<Terminal> terminal, AnsiStyle style) throws InterruptedException {
         if (json || terminal.isEmpty()) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--watch requires a terminal and cannot be combined with "
-                            + "--json; in scripts, poll with --json instead");
+            throw usageError("--watch requires a terminal and cannot be combined with "
+                    + "--json; in scripts, poll with --json instead");
         }
         var view = new LiveView(out, Terminal::ofOutput);
         var watched = new WatchedStatus(

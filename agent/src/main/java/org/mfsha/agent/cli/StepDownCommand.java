@@ -1,13 +1,11 @@
 package org.mfsha.agent.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Disruption;
 import org.mfsha.agent.cluster.status.Risk;
@@ -21,9 +19,7 @@ import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.wire.MasterProbe;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "step-down",
@@ -32,7 +28,7 @@ import picocli.CommandLine.Spec;
                 + "or while a chunkserver on this host may have the only copy of a chunk. It fails if clients "
                 + "would have to wait for this node, or if the agent would not start again with the current "
                 + "configuration.")
-final class StepDownCommand implements Callable<Integer> {
+final class StepDownCommand extends AgentCommand {
     private static final Duration PERMIT_REQUEST_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
@@ -47,18 +43,12 @@ final class StepDownCommand implements Callable<Integer> {
     private static final int POLLS_BEFORE_REFUSAL = 2;
 
     @Mixin
-    private AgentOptions agent;
-
-    @Mixin
     private OutageOption outage;
 
     @Option(
             names = "--agent-only",
             description = "only the agent will be restarted, so a chunkserver on this host keeps running")
     private boolean agentOnly;
-
-    @Spec
-    private CommandSpec spec;
 
     /**
      * The status at the time when this node was allowed to restart, and what the cluster lacks during the restart, such
@@ -72,28 +62,26 @@ final class StepDownCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws CommandException {
-        Config config = requireValidConfiguration();
-        PrintWriter out = spec.commandLine().getOut();
-        var polling = new Polling(out, WAIT_TIMEOUT);
+    public Integer call() throws CommandException, ConfigException, InterruptedException {
+        Config config = new ConfigReader().read(agent.configFile()); // The agent must be able to start again.
+        var polling = new Polling(out(), WAIT_TIMEOUT);
         Clearance clearance = awaitClearance(config, polling);
         if (clearance.needsSwitchover()) {
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
-            out.println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
+            out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
             clearance = awaitClearance(config, polling); // The new leader has to grant the permit again.
         }
         if (clearance.needsSwitchover()) {
             throw new CommandException(ExitStatus.FAILED, "this node has become the leader again: repeat the command");
         }
         List<Risk> risks = clearance.risks();
-        out.println(clearance.status().node() + " can now be restarted"
+        out().println(clearance.status().node() + " can now be restarted"
                 + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
-        out.flush();
         return ExitStatus.OK;
     }
 
     /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */
-    private Clearance awaitClearance(Config config, Polling polling) throws CommandException {
+    private Clearance awaitClearance(Config config, Polling polling) throws CommandException, InterruptedException {
         var request = new Api.Restart(Optional.of(outage.isAllowed()));
         int refusals = 0;
         while (true) {
@@ -148,18 +136,8 @@ final class StepDownCommand implements Callable<Integer> {
             }
         }
         // A witness need not be able to reach mfsmaster, so this must not prevent its restart.
-        spec.commandLine()
-                .getOut()
-                .println("WARNING: could not check whether a chunkserver on this host has the only copy of a chunk: "
-                        + failure);
+        out().println("WARNING: could not check whether a chunkserver on this host has the only copy of a chunk: "
+                + failure);
         return 0;
-    }
-
-    private Config requireValidConfiguration() throws CommandException {
-        try {
-            return new ConfigReader().read(agent.configFile());
-        } catch (ConfigException e) {
-            throw new CommandException(ExitStatus.CONFIGURATION, e);
-        }
     }
 }

@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.DoctorReport;
@@ -23,11 +22,8 @@ import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "support-bundle",
@@ -35,12 +31,9 @@ import picocli.CommandLine.Spec;
                 + "text file for a bug report. Keys, passwords and the names of files in MooseFS are left "
                 + "out; node names and IP addresses are not. It also works while the agent is down. Read the "
                 + "file before you send it.")
-final class SupportBundleCommand implements Callable<Integer> {
+final class SupportBundleCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_LINES = 5_000;
-
-    @Mixin
-    private AgentOptions agent;
 
     @Parameters(paramLabel = "FILE", description = "file to create; an existing file is never overwritten")
     private Path file;
@@ -50,9 +43,6 @@ final class SupportBundleCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "read the agent's log from this file instead of the systemd journal")
     private Optional<Path> log = Optional.empty();
-
-    @Spec
-    private CommandSpec spec;
 
     private final List<String> sections = new ArrayList<>();
     private final List<String> configuredPaths = new ArrayList<>();
@@ -81,8 +71,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         } catch (IOException e) {
             throw new CommandException(ExitStatus.FAILED, "could not write " + file + ": " + e);
         }
-        spec.commandLine().getOut().println("Wrote " + file + ". Read it before you send it.");
-        spec.commandLine().getOut().flush();
+        out().println("Wrote " + file + ". Read it before you send it.");
         return ExitStatus.OK;
     }
 
@@ -101,7 +90,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     }
 
     private static String versions() {
-        return VersionCommand.text() + ", Linux " + System.getProperty("os.version") + " on "
+        return Cli.versionText() + ", Linux " + System.getProperty("os.version") + " on "
                 + System.getProperty("os.arch") + ", at " + Instant.now();
     }
 

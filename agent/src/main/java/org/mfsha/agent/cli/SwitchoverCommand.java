@@ -1,25 +1,17 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.mfsha.agent.cluster.rpc.Api;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "switchover",
         description = "Transfer leadership to another node in a healthy cluster. No changelog entry is lost.")
-final class SwitchoverCommand implements Callable<Integer> {
+final class SwitchoverCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Parameters(
             arity = "0..1",
@@ -37,21 +29,16 @@ final class SwitchoverCommand implements Callable<Integer> {
     @Option(names = "--force", description = "switch over even if the target node is degraded")
     private boolean force;
 
-    @Spec
-    private CommandSpec spec;
-
     @Override
     public Integer call() throws CommandException {
-        PrintWriter out = spec.commandLine().getOut();
-        agent.executeWithProgress(out, Api.SWITCHOVER, new Api.Switchover(target, force, dryRun), TIMEOUT);
+        agent.executeWithProgress(out(), Api.SWITCHOVER, new Api.Switchover(target, force, dryRun), TIMEOUT);
         if (dryRun) {
-            out.println("""
+            out().println("""
                     Clients would be blocked for about a second, and no acknowledged metadata change would be lost. \
                     With MooseFS 3,
                     access to existing data would be delayed until the chunkservers have registered it. Dry run: \
                     nothing was changed.""");
         }
-        out.flush();
         return ExitStatus.OK;
     }
 }

@@ -1,32 +1,24 @@
 package org.mfsha.agent.cli;
 
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "verify",
         description = "Verify a standby's replica against the leader's latest metadata checkpoint. A copy of the "
                 + "replica is replayed to the version of the checkpoint and compared with it. The exit "
                 + "status is 6 if they differ, and 7 if no comparison is possible at this time.")
-final class VerifyCommand implements Callable<Integer> {
+final class VerifyCommand extends AgentCommand {
     /** Timeout of a single request. The agent replies after a few seconds even if the verification is still running. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    @Mixin
-    private AgentOptions agent;
 
     @Parameters(
             arity = "0..1",
@@ -36,9 +28,6 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
-
-    @Spec
-    private CommandSpec spec;
 
     @Override
     public Integer call() throws CommandException {
@@ -50,10 +39,8 @@ final class VerifyCommand implements Callable<Integer> {
                 progress.set(run.progress());
             }
         }
-        PrintWriter out = spec.commandLine().getOut();
         Verification outcome = run.outcome().get();
-        out.println(json ? RecordJson.pretty(run) : run.node() + ": " + outcome.format());
-        out.flush();
+        out().println(json ? RecordJson.pretty(run) : run.node() + ": " + outcome.format());
         return switch (outcome.result()) {
             case EQUAL -> ExitStatus.OK;
             case DIFFERENT -> ExitStatus.DIFFERENT;

@@ -30,7 +30,7 @@ import org.mfsha.linux.BootClock;
 public final class StepDown {
     /**
      * The request that makes a node write to its disk. The reply is one byte: 1 after a success, 0 after an error, and
-     * 2 if the write is blocked. Release 0.2.0 sends no reply in the last case, and takes 2 for an error.
+     * 2 if the write is blocked.
      */
     public static final String DISK_REQUEST = "write-test";
 

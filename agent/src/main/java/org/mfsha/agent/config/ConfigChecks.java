@@ -162,31 +162,11 @@ final class ConfigChecks {
 
     private void checkTiming() {
         long lease = settings.value(Key.LEASE_MILLIS);
-        long renew = settings.value(Key.RENEW_MILLIS);
         long detection = settings.value(Key.DETECTION_MILLIS);
-        long driftMargin = settings.value(Key.DRIFT_MARGIN_MILLIS);
-        if (renew * 3 > lease) {
-            String message = "RENEW_MILLIS = " + renew + " is more than a third of LEASE_MILLIS = " + lease
-                    + ", so a single lost message would let the lease expire";
-            settings.report(Key.RENEW_MILLIS, message, "set it to " + lease / 3 + " or less");
-        }
         if (detection < lease) {
             String message = "DETECTION_MILLIS = " + detection + " is less than LEASE_MILLIS = " + lease
                     + ", so an election could start while the leader's lease is still valid";
             settings.report(Key.DETECTION_MILLIS, message, "set it to " + lease + " or more");
-        }
-        if (driftMargin * 2 > lease) {
-            String message = "DRIFT_MARGIN_MILLIS = " + driftMargin + " is more than half of LEASE_MILLIS";
-            settings.report(
-                    Key.DRIFT_MARGIN_MILLIS,
-                    message,
-                    "set it to a tenth of LEASE_MILLIS, which covers clock rates that differ by 10 %");
-        } else if (driftMargin * 100 < lease) {
-            String message = "DRIFT_MARGIN_MILLIS = " + driftMargin + " is less than 1 % of LEASE_MILLIS";
-            warn(
-                    Key.DRIFT_MARGIN_MILLIS,
-                    message,
-                    "set it to a tenth of LEASE_MILLIS, which covers clock rates that differ by 10 %");
         }
     }
 

@@ -58,7 +58,9 @@ public final class ConfigReader {
         Optional<Node> self = self(settings, nodes);
         List<VirtualIpConfig> virtualIps = VirtualIpSettings.parse(settings, self, host);
         MasterPorts ports = masterPorts(settings);
-        List<ConfigProblem> warnings = new ArrayList<>();
+        List<ConfigProblem> warnings = new ArrayList<>(problems);
+        warnings.removeIf(ConfigProblem::critical);
+        problems.removeAll(warnings);
         new ConfigChecks(settings, host, warnings).check(nodes, self, virtualIps, source.master(ports));
         if (!problems.isEmpty() || self.isEmpty()) {
             throw new ConfigException(problems);
@@ -186,7 +188,7 @@ public final class ConfigReader {
     public Map<String, String> readExplicitSettings(Path file) throws ConfigException {
         List<ConfigProblem> problems = new ArrayList<>();
         Map<Key<?>, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), problems);
-        if (!problems.isEmpty()) {
+        if (problems.stream().anyMatch(ConfigProblem::critical)) {
             throw new ConfigException(problems);
         }
         Map<String, String> explicit = new LinkedHashMap<>();

@@ -69,12 +69,8 @@ public final class Key<T> {
     static final Key<Long> SETTLE_MILLIS = new Key<>("SETTLE_MILLIS", number(0, 60_000), "1200", CLUSTER, RESTART);
     public static final Key<Long> LEASE_MILLIS =
             new Key<>("LEASE_MILLIS", number(50, 600_000), "500", CLUSTER, RESTART_ALL);
-    public static final Key<Long> RENEW_MILLIS =
-            new Key<>("RENEW_MILLIS", number(10, 200_000), "100", CLUSTER, RESTART);
     public static final Key<Long> DETECTION_MILLIS =
             new Key<>("DETECTION_MILLIS", number(50, 600_000), "500", CLUSTER, RESTART);
-    public static final Key<Long> DRIFT_MARGIN_MILLIS =
-            new Key<>("DRIFT_MARGIN_MILLIS", number(1, 60_000), "50", CLUSTER, RESTART);
 
     static final Key<List<Subnet>> METALOGGERS = new Key<>("METALOGGERS", SUBNETS, "", MASTERS, RELOAD);
     public static final Key<Long> MASTER_HANG_MILLIS =

@@ -43,7 +43,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     /**
      * The time after which the agent removes the virtual IP in place of the guard. It is shorter than the margin that
-     * voters wait after a lease expires (DRIFT_MARGIN_MILLIS, 50 by default).
+     * voters wait after a lease expires (at least 50 ms).
      */
     private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
 

@@ -222,7 +222,7 @@ public final class Agent implements AutoCloseable {
         ElectionSettingsChange.check(
                 new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
                 settings,
-                config.value(Key.DRIFT_MARGIN_MILLIS),
+                TimeUnit.NANOSECONDS.toMillis(timing(config).marginNanos()),
                 voterState,
                 config.cluster().isExternal(),
                 Thread::sleep);
@@ -249,11 +249,7 @@ public final class Agent implements AutoCloseable {
     }
 
     private static Timing timing(Config config) {
-        return Timing.ofMillis(
-                config.value(Key.LEASE_MILLIS),
-                config.value(Key.RENEW_MILLIS),
-                config.value(Key.DETECTION_MILLIS),
-                config.value(Key.DRIFT_MARGIN_MILLIS));
+        return Timing.ofLease(config.value(Key.LEASE_MILLIS), config.value(Key.DETECTION_MILLIS));
     }
 
     private NodeId self() {

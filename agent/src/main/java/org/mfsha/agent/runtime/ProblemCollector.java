@@ -156,7 +156,7 @@ final class ProblemCollector {
         String source = Addresses.format(peer.source());
         if (peer.reason() != DropReason.UNDECRYPTABLE) {
             return new Problem(
-                    ProblemId.STALE_PEER,
+                    ProblemId.NO_VOTER_STATE,
                     "ignoring messages from " + source + " (" + peer.count()
                             + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
                             + " has lost its promises, or another agent uses the same node name. See "
@@ -169,7 +169,7 @@ final class ProblemCollector {
                             + " so far): copy the cluster's key file to that node");
         }
         return new Problem(
-                ProblemId.UNKNOWN_SENDER,
+                ProblemId.KEY_MISMATCH,
                 source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
                         + " so far): restrict access to AGENT_PORT to the cluster nodes");
     }
@@ -184,7 +184,7 @@ final class ProblemCollector {
         }
         if (node.role() == Role.SUPERSEDED) {
             problems.add(new Problem(
-                    ProblemId.NODE_SUPERSEDED,
+                    ProblemId.NODE_REMOVED,
                     node.name()
                             + " can no longer vote or serve, because a new cluster was forced without it:"
                             + " see " + Guide.SECOND_SITE.section("When the old site returns")));

@@ -34,7 +34,7 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
         boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
         try {
             problem = Optional.of(new Problem(
-                    ProblemId.INTERNAL_ERROR,
+                    ProblemId.TASK_FAILED,
                     "internal error in thread " + thread.getName() + " ("
                             + failure.getClass().getSimpleName()
                             + "): report it with this agent's log, and restart the agent"));

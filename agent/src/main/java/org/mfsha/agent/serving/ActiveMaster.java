@@ -412,7 +412,7 @@ public final class ActiveMaster implements AutoCloseable {
         return Stream.of(
                         retries.problems().stream(),
                         recovery.problems().stream(),
-                        leaderLog.problem().stream().map(ProblemId.LEADER_LOG_INCOMPLETE::problem),
+                        leaderLog.problem().stream().map(ProblemId.TASK_FAILED::problem),
                         reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),
                         master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
                         health.problem().stream().map(ProblemId.MASTER_BUSY::problem),

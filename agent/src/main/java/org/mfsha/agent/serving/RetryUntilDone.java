@@ -44,7 +44,7 @@ final class RetryUntilDone {
      * @param problem describes the problem while the operation fails; a clause without final punctuation
      */
     void run(String problem, Attempt attempt) throws InterruptedException {
-        run(ProblemId.LEADER_TASK_FAILED, problem, attempt);
+        run(ProblemId.TASK_FAILED, problem, attempt);
     }
 
     private void run(ProblemId id, String problem, Attempt attempt) throws InterruptedException {
@@ -67,7 +67,7 @@ final class RetryUntilDone {
      * {@link #run(String, Attempt)} does.
      */
     void runAfter(Duration delay, String problem, Attempt attempt) {
-        start(delay, ProblemId.LEADER_TASK_FAILED, problem, attempt);
+        start(delay, ProblemId.TASK_FAILED, problem, attempt);
     }
 
     /**

@@ -88,7 +88,7 @@ final class CliTest {
     void helpListsCommandsAndExitStatuses() {
         assertThat(run("--help")).isZero();
         assertThat(out.toString())
-                .contains("run", "status", "switchover", "pause", "resume", "history", "verify", "keygen", "version")
+                .contains("run", "status", "switchover", "pause", "resume", "history", "verify", "keygen")
                 .contains(
                         "init",
                         "invite",
@@ -117,8 +117,7 @@ final class CliTest {
                 "resume",
                 "history",
                 "verify",
-                "keygen",
-                "version")) {
+                "keygen")) {
             assertThat(run(command, "--help")).isZero();
             assertThat(out.toString()).contains("mfsha " + command);
         }
@@ -351,7 +350,7 @@ final class CliTest {
 
     @Test
     void versionIncludesJavaVersion() {
-        assertThat(run("version")).isZero();
+        assertThat(run("--version")).isZero();
         assertThat(out.toString()).startsWith("mfsha ").contains("Java ");
     }
 

@@ -31,7 +31,6 @@ import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
-import org.mfsha.agent.storage.Dissolution;
 
 /** Tests the confirmations, refusals and resumption of the commands that replace data or settings. */
 final class ConfirmedCommandsTest {
@@ -201,13 +200,12 @@ final class ConfirmedCommandsTest {
         }
     }
 
-    /** An agent of 0.2.0 passes on the text of another node's reason, but not its ID. */
     @Test
-    void cancelUndoesDissolutionThatTheLocalAgentReportsOnlyAsText() throws Exception {
+    void cancelUndoesDissolutionButNotMaintenanceMode() throws Exception {
         Status status = RiskExamples.status("m1", "m1 leader, m2 standby, m3 maintenance");
         List<Map<String, Object>> nodes =
                 status.nodes().stream().map(RecordJson::toMap).toList();
-        nodes.get(1).put("notReadyReason", Dissolution.REASON + " by `mfsha leave --master` on m1");
+        nodes.get(1).put("notReadyId", "dissolved");
         List<String> requests = new CopyOnWriteArrayList<>();
         operations.add(Api.MAINTENANCE, (request, _) -> {
             requests.add(request.node() + " " + request.enabled());

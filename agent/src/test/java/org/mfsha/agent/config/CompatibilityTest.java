@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.admin.operations.Maintenance;
@@ -54,13 +54,27 @@ import tools.jackson.jr.ob.JSON;
  * it into maintenance mode, and save the same files from m2 as for the preceding release. Write the files that this
  * does not produce with the classes that read them here.
  */
-@ParameterizedClass
-@ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", "0.4.0"})
 final class CompatibilityTest {
-    private final Path release;
+    private static final String PREVIOUS = "0.4.0";
 
-    CompatibilityTest(String version) {
-        release = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases", version);
+    private final Path release =
+            Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases", PREVIOUS);
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", PREVIOUS})
+    void readsArchiveAndKeyFileOfEveryRelease(String version, @TempDir Path directory) throws Exception {
+        Path stored = release.resolveSibling(version);
+        Catalogue catalogue = Catalogue.ofNode(stored.resolve("data"));
+        Path keyFile = Files.copy(stored.resolve("key.txt"), directory.resolve("mfsha.key"));
+        Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
+
+        assertThat(KeyFile.read(keyFile)).isNotNull();
+        assertThat(catalogue.problems()).isEmpty();
+        assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
+                .isNotEmpty();
+        for (Segment segment : catalogue.segments()) {
+            segment.check();
+        }
     }
 
     @Test
@@ -68,6 +82,10 @@ final class CompatibilityTest {
         Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
 
         assertThat(config.cluster().self().name()).isEqualTo("m1");
+        assertThat(config.warnings())
+                .filteredOn(warning -> warning.message().contains("is ignored"))
+                .hasSize(2)
+                .noneMatch(ConfigProblem::critical);
     }
 
     @Test
@@ -99,11 +117,9 @@ final class CompatibilityTest {
             String version = DurableFile.read(data.resolve(name)).orElseThrow().getFirst();
             assertThat(SharedConfig.generation(Long.parseLong(version))).isEqualTo(1);
         }
-        if (!release.endsWith("0.1.0") && !release.endsWith("0.2.0")) { // These files are new in 0.3.0.
-            assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
-            assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
-            assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
-        }
+        assertThat(new Dissolution(data).dissolvedBy()).contains("m1");
+        assertThat(new Dissolution(data).lastLeaderEpoch()).contains(2L);
+        assertThat(new FinalPositionFile(data).read()).contains(new Position(2, 18));
         assertThat(IncarnationNumber.next(data)).isGreaterThan(1);
         assertThat(TakeoverHistory.open(data).all()).hasSize(3);
         assertThat(VerificationLog.open(data.resolve("verifications.jsonl")).all())
@@ -137,31 +153,26 @@ final class CompatibilityTest {
                 .toList();
         List<String> known = new ArrayList<>(Files.readAllLines(release.resolve("problem-ids.txt")));
         known.retainAll(all.stream().map(problem -> problem.id().label()).toList());
-        String version = release.getFileName().toString();
 
         assertThat(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), all)
-                        .forRelease(version.equals("0.1.0") ? Optional.empty() : Optional.of(version))
+                        .forRelease(PREVIOUS)
                         .problems())
                 .hasSameSizeAs(all)
                 .map(problem -> problem.id().label())
                 .hasSameElementsAs(known);
     }
 
+    /** After an upgrade of the package, the new commands query the old agent. */
     @Test
-    void keepsProblemIds() throws IOException {
-        List<String> promised = new ArrayList<>(Files.readAllLines(release.resolve("problem-ids.txt")));
-        // The changelog of 0.3.0 has announced the removal of these.
-        promised.removeAll(List.of("packet-queue-missing", "container-not-synchronous"));
-        promised.remove("chunkserver-port"); // Any port works now, so the finding cannot occur.
-
-        assertThat(ProblemId.values()).extracting(ProblemId::label).containsAll(promised);
-    }
-
-    @Test
-    void readsProblemWithoutSeverity() {
-        Problem problem = RecordJson.read(Problem.class, Map.of("id", "clients-blocked", "message", ""));
-
-        assertThat(RecordJson.toMap(problem)).containsEntry("severity", "critical");
+    void readsRemovedProblemIdsAndListsThemInTheChangelog() throws IOException {
+        String changelog = Files.readString(Path.of(System.getProperty("mfsha.root"), "CHANGELOG.md"));
+        for (String id : Files.readAllLines(release.resolve("problem-ids.txt"))) {
+            Problem problem = RecordJson.read(Problem.class, Map.of("id", id, "message", ""));
+            if (!problem.id().label().equals(id)) {
+                assertThat(problem.id()).isEqualTo(ProblemId.AGENT_OUTDATED);
+                assertThat(changelog).contains("`" + id + "`");
+            }
+        }
     }
 
     /** Asserts that two JSON values are equal, except that the current one may have additional members. */

@@ -280,13 +280,13 @@ final class ConfigReaderTest {
 
     @Test
     void reportsAllProblemsTogetherWithLineNumbers() throws Exception {
-        assertThat(problems(VALID_CONFIG + "LEASE_MILIS = 400\nnonsense\nRENEW_MILLIS = fast\nAGENT_PORT = 70000\n"))
+        assertThat(problems(VALID_CONFIG + "LEASE_MILIS = 400\nnonsense\nVERIFY_HOURS = fast\nAGENT_PORT = 70000\n"))
                 .satisfiesExactly(
                         first -> assertThat(first)
                                 .startsWith("5: unknown key LEASE_MILIS")
                                 .contains("did you mean LEASE_MILLIS?"),
                         second -> assertThat(second).startsWith("6: invalid line: nonsense"),
-                        third -> assertThat(third).startsWith("7: RENEW_MILLIS = fast is not an integer"),
+                        third -> assertThat(third).startsWith("7: VERIFY_HOURS = fast is not an integer"),
                         fourth -> assertThat(fourth)
                                 .startsWith("8: AGENT_PORT = 70000 is not an integer in the range 1 to 65535"));
     }
@@ -324,9 +324,7 @@ final class ConfigReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            LEASE_MILLIS = 299                              | RENEW_MILLIS = 100 is more than a third
             DETECTION_MILLIS = 499                          | DETECTION_MILLIS = 499 is less than LEASE_MILLIS
-            DRIFT_MARGIN_MILLIS = 251                       | more than half of LEASE_MILLIS
             DATA_PATH = var/lib                             | is not an absolute path
             DATA_PATH = /var/lib/mfs/ha                     | overlap
             CONTROL_SOCKET = /a/b/../../control.sock/%s     | a path of at most 107 bytes

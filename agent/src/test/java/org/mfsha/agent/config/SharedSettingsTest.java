@@ -25,7 +25,7 @@ final class SharedSettingsTest {
                 NODE_NAME = w1
                 CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
                 WITNESSES = w1@127.0.0.1
-                RENEW_MILLIS = 150
+                DETECTION_MILLIS = 550
                 METALOGGERS = 10.0.0.1
                 KEY_FILE = %s
                 """.formatted(directory.resolve("key")));
@@ -45,15 +45,15 @@ final class SharedSettingsTest {
     }
 
     @Test
-    void defaultReplacesLocalValueThatWouldConflictWithNewLease() throws Exception {
+    void defaultReplacesLocalValueAtTheNextRestart() throws Exception {
         SharedSettings settings = SharedSettings.decode("LEASE_MILLIS=300");
 
-        assertThat(settings.appliedTo(running).value(Key.RENEW_MILLIS)).isEqualTo(150);
+        assertThat(settings.appliedTo(running).value(Key.DETECTION_MILLIS)).isEqualTo(550);
         settings.writeTo(file);
 
         Config restarted = new ConfigReader().read(file);
         assertThat(restarted.value(Key.LEASE_MILLIS)).isEqualTo(300);
-        assertThat(restarted.value(Key.RENEW_MILLIS)).isEqualTo(100);
+        assertThat(restarted.value(Key.DETECTION_MILLIS)).isEqualTo(500);
         assertThat(restarted.value(Key.METALOGGERS)).isEmpty();
     }
 
@@ -61,20 +61,19 @@ final class SharedSettingsTest {
     void exchangesAndComparesSameValuesAsFirstRelease() throws Exception {
         String released = "SYNCHRONOUS=strict;FAILBACK_SECONDS=1;METALOGGERS=10.0.0.1, 10.0.1.0/24;"
                 + "MASTER_HANG_MILLIS=200;START_TIMEOUT_MILLIS=300;CHUNKSERVER_WAIT_MILLIS=4;"
-                + "REPLICATIONS_DELAY_SECONDS=5;LEASE_MILLIS=600;RENEW_MILLIS=150;DETECTION_MILLIS=700;"
-                + "DRIFT_MARGIN_MILLIS=60;SETTLE_MILLIS=800";
+                + "REPLICATIONS_DELAY_SECONDS=5;LEASE_MILLIS=600;DETECTION_MILLIS=700;"
+                + "SETTLE_MILLIS=800";
 
-        SharedSettings settings = SharedSettings.decode(released + ";KEY_OF_LATER_RELEASE=1");
+        SharedSettings settings = SharedSettings.decode(released + ";RENEW_MILLIS=150;KEY_OF_LATER_RELEASE=1");
 
         assertThat(settings.encode().split(";", -1)).contains(released.split(";", -1));
         assertThat(settings.summary(NodeKind.WITNESS))
-                .containsKeys(
-                        "LEASE_MILLIS", "RENEW_MILLIS", "DETECTION_MILLIS", "DRIFT_MARGIN_MILLIS", "SETTLE_MILLIS")
+                .containsKeys("LEASE_MILLIS", "DETECTION_MILLIS", "SETTLE_MILLIS")
                 .doesNotContainKeys("SYNCHRONOUS", "METALOGGERS");
         assertThat(settings.changesSince(SharedSettings.of(running)))
                 .contains(
                         "SYNCHRONOUS: on -> strict",
-                        "DETECTION_MILLIS: 500 -> 700 (after a restart of the agent)",
+                        "DETECTION_MILLIS: 550 -> 700 (after a restart of the agent)",
                         "LEASE_MILLIS: 500 -> 600 (after a restart of ALL agents together;"
                                 + " an agent that restarts alone leaves the quorum)");
     }

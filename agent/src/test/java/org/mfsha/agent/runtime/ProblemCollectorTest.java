@@ -209,7 +209,7 @@ final class ProblemCollectorTest {
         var warned = new ProblemCollector(() -> config, transport::health, directory);
 
         assertThat(warned.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
-                .containsExactly(ProblemId.AGENT_CONFIG_ERROR.problem(WARNING.toString()));
+                .containsExactly(ProblemId.CONFIG_ERROR.problem(WARNING.toString()));
     }
 
     @Test

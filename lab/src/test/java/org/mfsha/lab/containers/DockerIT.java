@@ -104,7 +104,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
         cluster.takeOver(
                 node -> {
                     cluster.docker("update --cpu-period 1000000 --cpu-quota 1900000", node);
-                    assertThat(cluster.doctor(node).output()).contains("[cpu-quota]");
+                    assertThat(cluster.doctor(node).output()).contains("[resources-low]");
                     cluster.exec(node, "sh -c '" + busyLoop(60) + "'");
                     cluster.docker("update --cpu-quota 50000", node);
                 },
@@ -126,7 +126,7 @@ final class DockerIT extends ContainerScenarios<ComposeCluster> {
                                 + "--volumes-from %1$s localhost/mfsha mfsha doctor")
                         .formatted(leader));
 
-        assertThat(result.output()).contains("[memory-too-small]");
+        assertThat(result.output()).contains("[host-too-small]");
     }
 
     /** Runs m1 in the network of the engine's system, whose bridge stands for the host's interface. */

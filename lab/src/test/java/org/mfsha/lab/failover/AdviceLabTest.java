@@ -176,7 +176,7 @@ class AdviceLabTest extends SharedClusterTests {
             other.lab().start(removed);
 
             Advice advice = Advice.forNode(other, removed, removed, "address-conflict");
-            assertThat(advice.follow(serving, "member list")).doesNotContain(removed);
+            assertThat(advice.follow(serving, "status")).doesNotContain(removed);
             other.stopAgent(removed); // On a host with systemd, the command does this.
             assertThat(advice.follow(removed, "leave", "--yes")).contains("has left the cluster");
 

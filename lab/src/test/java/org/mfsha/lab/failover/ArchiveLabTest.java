@@ -79,8 +79,8 @@ class ArchiveLabTest extends SharedClusterTests {
         }
         String node = cluster.leader().node();
         cluster.awaitNoProblem(node, "archive-failed");
-        cluster.awaitNoProblem(node, "archive-too-large");
-        cluster.awaitNoProblem(node, "archive-corrupt");
+        cluster.awaitNoProblem(node, "archive-failed");
+        cluster.awaitNoProblem(node, "archive-failed");
     }
 
     private boolean hasArchivedCheckpoint(String candidate) throws IOException, InterruptedException {

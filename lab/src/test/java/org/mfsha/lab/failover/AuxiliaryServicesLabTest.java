@@ -125,7 +125,7 @@ class AuxiliaryServicesLabTest extends SharedClusterTests {
                                 .endsWith("restored in epoch " + newEpoch + "\n"));
         for (String candidate : cluster.candidates()) {
             cluster.awaitNoProblem(candidate, "hook-failed");
-            cluster.awaitNoProblem(candidate, "hook-ignored");
+            cluster.awaitNoProblem(candidate, "hook-failed");
         }
 
         assertThat(stopMetaloggerAndReadEntries()).anyMatch(entry -> entry.contains("after-20"));

@@ -96,7 +96,7 @@ class ContainerMountLabTest extends SharedClusterTests {
         try {
             Files.writeString(exports, "10.77.0.0/24 / rw,alldirs,maproot=0\n");
             assertThat(cluster.mfsha(HOST, "doctor").output())
-                    .contains("[container-not-exported]", CONTAINER_ADDRESS, "172.17.0.0/16");
+                    .contains("[not-exported]", CONTAINER_ADDRESS, "172.17.0.0/16");
         } finally {
             Files.writeString(exports, original);
         }

@@ -68,7 +68,7 @@ class MembershipLabTest {
         Files.move(lab.host(WITNESS).var("mfsha"), lab.host(WITNESS).var("mfsha.old"));
         lab.start(WITNESS);
         cluster.awaitProblem(WITNESS, "no-voter-state");
-        cluster.awaitProblem(leader, "stale-peer");
+        cluster.awaitProblem(leader, "no-voter-state");
 
         runExpectingSuccess(leader, "member", "remove", WITNESS);
         cluster.stopAgent(WITNESS);

@@ -44,13 +44,13 @@ class OldInstallationLabTest {
             long startNanos = System.nanoTime();
             assertThat(doctor())
                     .contains("[config-warning]", "mfsexports.cfg, line 3: unknown option")
-                    .doesNotContain("[master-config-error]", "[check-failed]")
+                    .doesNotContain("[config-error]", "[check-failed]")
                     .doesNotContainPattern("(?s)Passed:.*mfsexports.cfg");
 
             setClientPortKeys(""); // The running mfsmaster keeps its port.
-            assertThat(doctor()).contains("[master-config-error]", "[check-failed]", "9521");
+            assertThat(doctor()).contains("[config-error]", "[check-failed]", "9521");
             startAgents();
-            cluster.awaitProblem("m1", "master-config-error", "9521");
+            cluster.awaitProblem("m1", "config-error", "9521");
             assertThat(cluster.mfsha("m1", "adopt", "--force").output()).contains("could not adopt", "9521");
             assertThat(unmanaged.isRunning()).isTrue();
 

@@ -158,7 +158,7 @@ class OnlineAdoptionLabTest {
         Commands.start(client.namespace().inside(mount), directory.resolve("mfsmount.log"));
         Await.until("the mount", Cluster.TIMEOUT, () -> Mounts.isMountPoint(mountPoint));
 
-        assertThat(cluster.mfsha("m1", "doctor").output()).contains("[peers-stranded]", client.address());
+        assertThat(cluster.mfsha("m1", "doctor").output()).contains("[wrong-address]", client.address());
         Commands.Result refused = cluster.mfsha("m1", "adopt");
         assertThat(refused.exit()).isNotZero();
         assertThat(refused.output()).contains(client.address(), masterHost, "--force");

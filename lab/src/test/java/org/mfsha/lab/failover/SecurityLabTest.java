@@ -75,13 +75,13 @@ class SecurityLabTest extends SharedClusterTests {
     @Test
     void standbyReplicatesAlthoughItsRoutesPreferAnotherSourceAddress() throws Exception {
         String destination = cluster.lab().host(leader).address();
-        assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("[source-address-refused]");
+        assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("[not-exported]");
         String route = "ip address add 192.0.2.9/32 dev lo && ip route add $0 src 192.0.2.9"
                 + " dev $(ip -o route get $0 | sed 's/.* dev \\([^ ]*\\).*/\\1/')";
 
         assertThat(cluster.on(standby, "sh", "-c", route, destination).exit()).isZero();
         try {
-            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[source-address-refused]", "192.0.2.9");
+            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[not-exported]", "192.0.2.9");
             cluster.stopAgent(standby);
             Commands.run(
                     "rm",

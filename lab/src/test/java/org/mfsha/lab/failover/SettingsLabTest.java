@@ -53,8 +53,8 @@ class SettingsLabTest {
     void reportsDifferentSettingAndAppliesItOnlyIfValidOnEveryNode() throws Exception {
         cluster.set(leader, "SYNCHRONOUS", "on");
         mfsha(leader, 0, "reload");
-        cluster.awaitProblem(leader, "settings-mismatch", "SYNCHRONOUS = on", standby);
-        assertThat(cluster.mfsha(leader, "doctor").output()).contains("[settings-mismatch]");
+        cluster.awaitProblem(leader, "config-not-applied", "SYNCHRONOUS = on", standby);
+        assertThat(cluster.mfsha(leader, "doctor").output()).contains("[config-not-applied]");
 
         String before = Files.readString(file(standby));
         cluster.set(leader, "DETECTION_MILLIS", "51");
@@ -70,7 +70,7 @@ class SettingsLabTest {
         for (String node : NODES) {
             assertThat(file(node)).content().contains("DETECTION_MILLIS = 2345", "NODE_NAME = " + node);
             cluster.awaitProblem(node, "config-not-applied", "DETECTION_MILLIS");
-            cluster.awaitNoProblem(node, "settings-mismatch", "SYNCHRONOUS");
+            cluster.awaitNoProblem(node, "config-not-applied", "SYNCHRONOUS");
         }
         cluster.lab().switchover(Optional.of(standby));
         cluster.awaitStatus(
@@ -82,7 +82,7 @@ class SettingsLabTest {
         cluster.set("w1", "DETECTION_MILLIS", "2346");
         cluster.stopAgent("w1");
         cluster.restoreSteadyState();
-        cluster.awaitProblem(standby, "settings-mismatch", "w1", "2346");
+        cluster.awaitProblem(standby, "config-not-applied", "w1", "2346");
         assertThat(file("w1")).content().contains("DETECTION_MILLIS = 2346");
     }
 

@@ -301,13 +301,13 @@ class AnsibleLabTest {
 
     /** Each run stops at a problem on m2, and the next run continues with the same key. */
     private void adoptInSeveralRuns() throws Exception {
-        assertThat(playbook.runAndFail()).contains("[unimported-metadata]", "/var/lib/mfs");
+        assertThat(playbook.runAndFail()).contains("[unmanaged-master]", "/var/lib/mfs");
         assertThat(agents()).as("no agent has started").containsOnly("");
         String key = Files.readString(hosts.machine("m1").file(KEY));
         shell("m2", "mv /var/lib/mfs /var/lib/mfs.aside && install -d -o mfs -g mfs /var/lib/mfs");
         shell("w1", "rm " + CONFIG + " " + KEY); // As if the run had been interrupted before w1 joined.
 
-        assertThat(playbook.runAndFail()).contains("[exports-differ]");
+        assertThat(playbook.runAndFail()).contains("[config-error]");
         assertThat(status().leader()).isEmpty();
         shell("m1", "systemctl is-active moosefs-master && mfsha apply");
 

@@ -21,16 +21,6 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return parse(name, lines(name));
     }
 
-    /** Reads a document of an earlier release. Up to 0.2.0, the opening fence named the hosts. */
-    static GuideDocument readReleased(String name) {
-        return parse(
-                name,
-                lines(name).stream()
-                        .flatMap(
-                                line -> (line.replaceFirst("^( *)```sh on (.*)", "$1```sh\n$1# On $2:") + "\n").lines())
-                        .toList());
-    }
-
     private static GuideDocument parse(String name, List<String> lines) {
         List<CodeBlock> blocks = new ArrayList<>();
         String chapter = "";

@@ -245,7 +245,7 @@ class GuideLabTest {
         int init = setup.stream().map(Step::command).toList().indexOf("mfsha init");
         Step plain = setup.get(init);
         List<String> warned = new ArrayList<>(plain.expectedOutput());
-        warned.add("WARNING [peers-stranded]");
+        warned.add("WARNING [wrong-address]");
         run(runner, QUICK_START, List.of(new Step(plain.line(), plain.hosts(), plain.command(), warned)));
         run(runner, QUICK_START, setup.subList(init + 1, setup.size()));
         assertMountServes("existing");

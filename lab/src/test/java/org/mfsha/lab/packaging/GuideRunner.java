@@ -24,7 +24,7 @@ final class GuideRunner {
 
     /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
     private static final Pattern READ_ONLY_COMMANDS =
-            Pattern.compile("(?:mfsha (?:status|doctor|history|archive list|member list|switchover --dry-run)"
+            Pattern.compile("(?:mfsha (?:status|doctor|history|archive list|switchover --dry-run)"
                     + "|systemctl status|curl|mfscli)\\b.*");
 
     private static final String LIST_ALARMS = """

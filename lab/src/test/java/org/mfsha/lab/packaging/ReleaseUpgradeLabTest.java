@@ -60,8 +60,8 @@ class ReleaseUpgradeLabTest {
         hosts.startPlainMooseFs();
         runner = new GuideRunner(hosts);
         hosts.replacePackageFile(previous);
-        var quickStart = GuideDocument.readReleased(
-                previous.resolveSibling("quick-start.md").toString());
+        var quickStart =
+                GuideDocument.read(previous.resolveSibling("quick-start.md").toString());
         run(quickStart, quickStart.steps("Create the cluster"));
         hosts.replacePackageFile(PackageFile.built(".deb"));
 
@@ -143,7 +143,7 @@ class ReleaseUpgradeLabTest {
         run(OPERATIONS, List.of(new Step(step.line(), List.of(host), step.command(), step.expectedOutput())));
         String running = runningVersion(host);
         assertThat(running).as("the version of the agent on " + host).isNotEqualTo(previous);
-        assertThat(hosts.machine(host).run("mfsha", "version")).startsWith("mfsha " + running + ",");
+        assertThat(hosts.machine(host).run("mfsha", "--version")).startsWith("mfsha " + running + ",");
     }
 
     private static String version(Path debianPackage) throws Exception {

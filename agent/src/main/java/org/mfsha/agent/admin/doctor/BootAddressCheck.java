@@ -70,7 +70,7 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
     public List<Finding> findings() {
         return files.stream()
                 .map(file -> new Finding(
-                        ProblemId.VIRTUAL_IP_AT_BOOT,
+                        ProblemId.BOOT_CONFIG,
                         file + " assigns the virtual IP " + virtualIp.getHostAddress() + " to this host at boot",
                         "after a reboot two hosts would have the virtual IP, and clients "
                                 + "could reach the wrong one until the agent removes it",

@@ -77,7 +77,7 @@ public record ChunkserverConfigCheck(
                 && !resolved.equals(virtualIp)
                 && !host.equals(NameResolutionCheck.DEFAULT_MASTER_HOST)) {
             findings.add(new Finding(
-                    ProblemId.MASTER_HOST_WRONG,
+                    ProblemId.CONFIG_ERROR,
                     cfg + " has MASTER_HOST = " + host + ", which does not resolve to the virtual IP "
                             + virtualIp.get().getHostAddress(),
                     "this service cannot find the leader",
@@ -88,7 +88,7 @@ public record ChunkserverConfigCheck(
         String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
         if (!seconds.equals("1")) {
             findings.add(new Finding(
-                    ProblemId.RECONNECTION_DELAY,
+                    ProblemId.CONFIG_PROBLEM,
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
@@ -106,7 +106,7 @@ public record ChunkserverConfigCheck(
         }
         if (!hasStableSourceAddress) {
             findings.add(new Finding(
-                    ProblemId.BIND_HOST_MISSING,
+                    ProblemId.CONFIG_ERROR,
                     cfg + " does not set BIND_HOST",
                     "while this host is the leader, this service connects from the virtual "
                             + "IP, so the next leader sees it under a different address",

@@ -40,7 +40,7 @@ public record ConfigurationCheck(List<ConfigProblem> problems, String electionSu
     /** Returns the finding for an error or warning in {@code mfsha.cfg}. */
     public static Finding finding(ConfigProblem problem) {
         return new Finding(
-                problem.critical() ? ProblemId.AGENT_CONFIG_ERROR : ProblemId.AGENT_CONFIG_PROBLEM,
+                problem.critical() ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_PROBLEM,
                 problem.location() + ": " + problem.message(),
                 "",
                 problem.remedy());

@@ -51,7 +51,7 @@ record ContainerCheck(Optional<Path> quota) implements Check {
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
         quota.ifPresent(file -> findings.add(new Finding(
-                ProblemId.CPU_QUOTA,
+                ProblemId.RESOURCES_LOW,
                 "this container has a CPU quota (" + file + ")",
                 "when the quota is used up, the agent and the guard stall, which can "
                         + "cause a takeover and delays the fencing of mfsmaster",

@@ -112,7 +112,7 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
         return mounts.stream()
                 .filter(mount -> !isAdmitted(mount.address()))
                 .map(mount -> new Finding(
-                        ProblemId.CONTAINER_NOT_EXPORTED,
+                        ProblemId.NOT_EXPORTED,
                         file + " admits this host (" + host.getHostAddress() + ") but not the mount in its container "
                                 + mount.address().getHostAddress(),
                         "while this node is the leader, the connection is not masqueraded and mfsmaster refuses it",

@@ -31,7 +31,7 @@ record DataPathCheck(Path dataPath, boolean worldAccessible) implements Check {
     public List<Finding> findings() {
         return worldAccessible
                 ? List.of(new Finding(
-                        ProblemId.DATA_PATH_ACCESSIBLE,
+                        ProblemId.PATH_UNPROTECTED,
                         dataPath + " is accessible to all users of this host",
                         "they can read the names of all files stored in MooseFS",
                         "chmod o= " + dataPath))

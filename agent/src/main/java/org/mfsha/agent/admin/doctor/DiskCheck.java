@@ -38,7 +38,7 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
         long growth = Math.max(0, archiveMaxBytes - archiveBytes);
         if (freeBytes < needed) {
             findings.add(new Finding(
-                    ProblemId.DISK_TOO_SMALL,
+                    ProblemId.HOST_TOO_SMALL,
                     free,
                     "with " + ByteSize.format(metadataBytes)
                             + " of metadata, rebuilding or verifying a replica temporarily needs "
@@ -46,7 +46,7 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
                     "free up disk space, or move DATA_PATH to a larger disk"));
         } else if (freeBytes < needed + growth) {
             findings.add(new Finding(
-                    ProblemId.ARCHIVE_MAY_FILL_DISK,
+                    ProblemId.RESOURCES_LOW,
                     free,
                     "the archive can still grow by " + ByteSize.format(growth) + " before its oldest files are deleted",
                     "set ARCHIVE_MAX_SIZE = "

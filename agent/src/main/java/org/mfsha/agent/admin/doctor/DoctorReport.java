@@ -10,8 +10,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Severity;
 
@@ -37,12 +35,10 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
      * report the same problem ID, only the doctor's finding is kept, because it has more detail.
      */
     public static DoctorReport of(List<Check> checks) {
-        Set<ProblemId> foundByDoctor = checks.stream()
+        List<Finding> own = checks.stream()
                 .filter(check -> !(check instanceof AgentCheck))
                 .flatMap(check -> check.findings().stream())
-                .map(Finding::id)
-                .filter(id -> id != ProblemId.CHECK_FAILED) // Not a duplicate: the agent's check is another one.
-                .collect(Collectors.toSet());
+                .toList();
         List<Finding> findings = new ArrayList<>();
         Set<String> passed = new LinkedHashSet<>();
         Set<String> failed = new HashSet<>();
@@ -55,7 +51,8 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
                 (found.isEmpty() ? passed : failed).add(check.subject());
             }
             found.stream()
-                    .filter(finding -> !(check instanceof AgentCheck && foundByDoctor.contains(finding.id())))
+                    .filter(finding ->
+                            !(check instanceof AgentCheck && own.stream().anyMatch(finding::repeats)))
                     .forEach(findings::add);
         }
         findings.sort(Comparator.comparing(finding -> finding.id().impact()));

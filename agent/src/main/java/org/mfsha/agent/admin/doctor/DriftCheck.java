@@ -38,7 +38,7 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
         }
         String remedyPrefix = reference.node().equals(localNode) ? "" : "on " + reference.node() + ": ";
         return Optional.of(new Finding(
-                file == SettingsFile.EXPORTS ? ProblemId.EXPORTS_DIFFER : ProblemId.MOOSEFS_SETTINGS_DIFFER,
+                file == SettingsFile.EXPORTS ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_NOT_APPLIED,
                 file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
                 consequence(file) + "\n" + difference(expected, actual),
                 remedyPrefix + "mfsha apply"));

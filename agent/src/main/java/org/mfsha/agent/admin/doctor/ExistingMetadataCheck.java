@@ -63,7 +63,7 @@ public record ExistingMetadataCheck(
         }
         if (!permitted && hasSavedMetadata) {
             return List.of(new Finding(
-                    ProblemId.UNIMPORTED_METADATA,
+                    ProblemId.UNMANAGED_MASTER,
                     "MooseFS metadata exists in " + dataPath + " on this node, which may not import it",
                     "it is probably outdated; if it is the current metadata, run `mfsha init --import` instead",
                     "mv " + dataPath + " " + dataPath + ".aside && install -d -o mfs -g mfs " + dataPath));

@@ -30,7 +30,7 @@ public record ExportsCheck(Path file, int entries) implements Check {
         return entries > 0
                 ? List.of()
                 : List.of(new Finding(
-                        ProblemId.EXPORTS_MISSING,
+                        ProblemId.CONFIG_ERROR,
                         file + " is missing or empty",
                         "mfsmaster does not start without at least one export",
                         "copy the file from the host of the current master"));

@@ -38,4 +38,12 @@ public record Finding(ProblemId id, Severity severity, String summary, String de
     public Problem toProblem() {
         return id.problem(toMessage());
     }
+
+    /** Returns whether this problem of the agent repeats a finding of the doctor. Some IDs cover several causes. */
+    boolean repeats(Finding own) {
+        return switch (id) {
+            case CHECK_FAILED, CONFIG_ERROR, CONFIG_PROBLEM, CONFIG_NOT_APPLIED -> summary.startsWith(own.summary);
+            default -> id == own.id;
+        };
+    }
 }

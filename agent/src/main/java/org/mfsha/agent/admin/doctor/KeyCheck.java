@@ -39,6 +39,6 @@ record KeyCheck(String fingerprint, boolean rotating, String error) implements C
                     "the old key still grants access to this node",
                     "run `mfsha rotate-key finish`"));
         }
-        return error.isEmpty() ? List.of() : List.of(new Finding(ProblemId.KEY_UNUSABLE, error, "", ""));
+        return error.isEmpty() ? List.of() : List.of(new Finding(ProblemId.CONFIG_ERROR, error, "", ""));
     }
 }

@@ -66,7 +66,7 @@ record LocalUsersCheck(List<String> weaknesses, boolean hardLinksUnprotected) im
                 "let only root modify that path, or move the files elsewhere")));
         if (hardLinksUnprotected) {
             findings.add(new Finding(
-                    ProblemId.HARD_LINKS_UNPROTECTED,
+                    ProblemId.PATH_UNPROTECTED,
                     "fs.protected_hardlinks is 0 on this host",
                     "mfsmaster's user could make the agent change any file on the file system of DATA_PATH",
                     "run `sysctl -w fs.protected_hardlinks=1`, and add the setting to /etc/sysctl.d"));

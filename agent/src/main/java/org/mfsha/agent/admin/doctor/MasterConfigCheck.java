@@ -46,7 +46,7 @@ public record MasterConfigCheck(
     public List<Finding> findings() {
         if (file.isEmpty()) {
             return List.of(new Finding(
-                    ProblemId.MASTER_CONFIG_ERROR,
+                    ProblemId.CONFIG_ERROR,
                     "could not read " + cfg + " (" + readError + ")",
                     "mfsmaster cannot be started without this file",
                     ""));
@@ -55,20 +55,20 @@ public record MasterConfigCheck(
         file.get()
                 .overlongLine()
                 .ifPresent(line -> findings.add(new Finding(
-                        ProblemId.MASTER_CONFIG_ERROR,
+                        ProblemId.CONFIG_ERROR,
                         cfg + ":" + line + " is longer than " + MasterConfigFile.MAX_LINE_LENGTH + " characters",
                         "the agent does not accept this file",
                         "shorten the line")));
         if (!configuredPorts(file.get()).equals(ports.toString())) {
             findings.add(new Finding(
-                    ProblemId.MASTER_CONFIG_PROBLEM,
+                    ProblemId.CONFIG_PROBLEM,
                     "the ports in " + cfg + " have changed since the agent on this node was started",
                     "the agent continues to use " + ports,
                     "revert the change, or see " + Guide.OPERATIONS.section("Use other ports")));
         }
         if (MasterPorts.changesAtReload(file.get())) {
             findings.add(new Finding(
-                    ProblemId.MASTER_CONFIG_PROBLEM,
+                    ProblemId.CONFIG_PROBLEM,
                     cfg + " has the old key MATOCU_LISTEN_PORT, which mfsmaster ignores until its first reload",
                     "mfsha serves the clients on port " + ports.clients(),
                     "rename the key to MATOCL_LISTEN_PORT if the clients use its port, and otherwise delete it"));
@@ -76,7 +76,7 @@ public record MasterConfigCheck(
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {
             findings.add(new Finding(
-                    ProblemId.MASTER_CONFIG_PROBLEM,
+                    ProblemId.CONFIG_PROBLEM,
                     cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
                     "standbys cannot replicate from that address, so mfsmaster instead serves the metadata at "
                             + metaloggers.effective(),

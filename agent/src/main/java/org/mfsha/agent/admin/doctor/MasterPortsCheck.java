@@ -19,7 +19,7 @@ record MasterPortsCheck(Optional<String> mismatch) implements Check {
 
     @Override
     public List<Finding> findings() {
-        return mismatch.map(text -> new Finding(ProblemId.MASTER_CONFIG_ERROR, text, "", "")).stream()
+        return mismatch.map(text -> new Finding(ProblemId.CONFIG_ERROR, text, "", "")).stream()
                 .toList();
     }
 }

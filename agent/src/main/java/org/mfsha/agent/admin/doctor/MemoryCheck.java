@@ -39,14 +39,14 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
         List<Finding> findings = new ArrayList<>();
         if (!need.isMet()) {
             findings.add(new Finding(
-                    ProblemId.MEMORY_TOO_SMALL,
+                    ProblemId.HOST_TOO_SMALL,
                     "a second mfsmaster needs " + ByteSize.format(need.neededBytes()) + " of memory, but only "
                             + ByteSize.format(need.availableBytes()) + " is available",
                     "the kernel may kill the serving mfsmaster when a new replica is loaded on this host",
                     "add memory, or stop other services on this host"));
         } else if (need.availableBytes() < need.neededBytes() * GROWTH_MARGIN) {
             findings.add(new Finding(
-                    ProblemId.MEMORY_LOW,
+                    ProblemId.RESOURCES_LOW,
                     "there is barely enough memory for a second mfsmaster (" + ByteSize.format(need.neededBytes())
                             + " needed, " + ByteSize.format(need.availableBytes()) + " available)",
                     "if the metadata grows by a quarter, a new replica cannot be loaded next to the serving mfsmaster",
@@ -54,7 +54,7 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
         }
         if (forkMayFail) {
             findings.add(new Finding(
-                    ProblemId.FORK_MAY_FAIL,
+                    ProblemId.RESOURCES_LOW,
                     "mfsmaster uses about half of this host's memory or " + "more, and vm.overcommit_memory is not 1",
                     "the kernel may refuse the fork for the hourly metadata save; "
                             + "mfsmaster then saves in the foreground, which blocks all clients",

@@ -22,14 +22,14 @@ record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) imp
         if (serving.chunkservers().servers().stream()
                 .anyMatch(server -> server.connected() && isVirtual(server.address()))) {
             findings.add(new Finding(
-                    ProblemId.CHUNKSERVER_USES_VIRTUAL_IP,
+                    ProblemId.WRONG_ADDRESS,
                     "a chunkserver on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, which can delay reads and writes of its chunks",
                     "set BIND_HOST in its mfschunkserver.cfg to that host's own address, then restart it"));
         }
         if (serving.clients().clients().stream().anyMatch(client -> isVirtual(client.address()))) {
             findings.add(new Finding(
-                    ProblemId.MOUNT_USES_VIRTUAL_IP,
+                    ProblemId.WRONG_ADDRESS,
                     "a mount on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, waits for a timeout, "
                             + "and fails unless the exports allow its new address",

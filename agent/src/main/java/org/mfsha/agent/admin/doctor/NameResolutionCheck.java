@@ -30,7 +30,7 @@ public record NameResolutionCheck(Optional<Inet4Address> resolved, Inet4Address 
                         + other.getHostAddress() + " on this host instead of the virtual IP " + address)
                 .orElse("the name " + DEFAULT_MASTER_HOST + " does not resolve on this host");
         return List.of(new Finding(
-                ProblemId.MASTER_NAME_WRONG,
+                ProblemId.WRONG_ADDRESS,
                 summary,
                 "clients, chunkservers and metaloggers that use this name cannot find the leader",
                 "make the name resolve to " + address + " on every host, either in DNS or with `echo '" + address + " "

@@ -32,7 +32,7 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
         listeners.stream()
                 .filter(listener -> listener.port() == agentPort)
                 .forEach(listener -> findings.add(new Finding(
-                        ProblemId.AGENT_PORT_IN_USE,
+                        ProblemId.PORT_IN_USE,
                         "port " + agentPort + " is already in use by " + listener,
                         "the agents need this port to communicate with each other",
                         "stop that process, or set a different AGENT_PORT on every node")));
@@ -45,7 +45,7 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
                     .map(listener -> Integer.toString(listener.port()))
                     .collect(Collectors.joining(", "));
             findings.add(new Finding(
-                    ProblemId.MASTER_PORTS_IN_USE,
+                    ProblemId.PORT_IN_USE,
                     "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
                     "mfsha needs these ports for its own mfsmaster, and it cannot adopt that "
                             + "process because it is not an mfsmaster running in MASTER_DATA_PATH",

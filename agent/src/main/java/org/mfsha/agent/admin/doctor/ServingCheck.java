@@ -31,7 +31,7 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
         List<Finding> findings = new ArrayList<>();
         if (master.savedInForeground()) {
             findings.add(new Finding(
-                    ProblemId.FOREGROUND_SAVE,
+                    ProblemId.CONFIG_PROBLEM,
                     "the serving mfsmaster could not save its metadata in the background",
                     "all clients were blocked while it saved in the "
                             + "foreground, and will be blocked again at the next save",

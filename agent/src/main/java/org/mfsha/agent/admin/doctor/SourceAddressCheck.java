@@ -56,7 +56,7 @@ record SourceAddressCheck(List<String> refused) implements Check {
     public List<Finding> findings() {
         return refused.stream()
                 .map(source -> new Finding(
-                        ProblemId.SOURCE_ADDRESS_REFUSED,
+                        ProblemId.NOT_EXPORTED,
                         "mfssupervisor connects to another candidate from " + source
                                 + ", which is not this node's address",
                         "the leader refuses its requests to save the metadata, so "

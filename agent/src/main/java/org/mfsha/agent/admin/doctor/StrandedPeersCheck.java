@@ -85,7 +85,7 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
         return peers.isEmpty()
                 ? List.of()
                 : List.of(new Finding(
-                        ProblemId.PEERS_STRANDED,
+                        ProblemId.WRONG_ADDRESS,
                         "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
                                 + ", or some metaloggers are not listed in METALOGGERS",
                         "they will hang after the adoption, because mfsmaster "

@@ -122,13 +122,13 @@ public record UnitsCheck(
     public List<Finding> findings() {
         List<Finding> findings = new ArrayList<>();
         enabledMasterUnit.ifPresent(name -> findings.add(new Finding(
-                ProblemId.MASTER_UNIT_ENABLED,
+                ProblemId.UNMANAGED_MASTER,
                 "systemd will start an unmanaged mfsmaster on this host at the next boot, in addition to mfsha's",
                 "that mfsmaster would serve outdated metadata or occupy the ports",
                 mask(name))));
         if (masterStartsAfterRemoval) {
             findings.add(new Finding(
-                    ProblemId.MASTER_UNIT_UNMASKED,
+                    ProblemId.BOOT_CONFIG,
                     "systemd would start an mfsmaster on this host once mfsha is "
                             + "disabled or removed, because DATA_PATH is not " + DEFAULT_DATA_PATH,
                     "that mfsmaster would serve outdated metadata",
@@ -136,7 +136,7 @@ public record UnitsCheck(
         }
         if (agentInstalled && !agentEnabled) {
             findings.add(new Finding(
-                    ProblemId.AGENT_UNIT_DISABLED,
+                    ProblemId.BOOT_CONFIG,
                     "systemd will not start mfsha on this host at the next boot",
                     "this node would not rejoin the cluster after a reboot",
                     "systemctl enable --now " + unit));

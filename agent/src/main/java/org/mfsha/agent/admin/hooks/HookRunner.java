@@ -144,7 +144,7 @@ final class HookRunner {
      */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        files.problems().forEach(message -> problems.add(new Problem(ProblemId.HOOK_IGNORED, message)));
+        files.problems().forEach(message -> problems.add(new Problem(ProblemId.HOOK_FAILED, message)));
         failures()
                 .forEach((hook, failure) -> problems.add(new Problem(
                         ProblemId.HOOK_FAILED,

@@ -17,7 +17,7 @@ import org.mfsha.core.NodeId;
 /**
  * Implements {@code mfsha maintenance}. It is executed on the affected node, which stores the state. A leader performs
  * a switchover first. {@code mfsha leave} sends the same request with a special reason, which is passed to
- * {@link DissolveOperation}. An agent of 0.2.0 then at least enters maintenance mode.
+ * {@link DissolveOperation}.
  */
 public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);

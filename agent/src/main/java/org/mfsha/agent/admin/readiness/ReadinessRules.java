@@ -81,7 +81,7 @@ final class ReadinessRules {
                     .map(peer -> peer.getKey() + " has " + peer.getValue().get(key))
                     .collect(Collectors.joining(" and "));
             if (!others.isEmpty()) {
-                problems.add(ProblemId.SETTINGS_MISMATCH.problem(node + " has " + key + " = " + value + ", but "
+                problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(node + " has " + key + " = " + value + ", but "
                         + others + ": run `mfsha apply` on a candidate with the correct value"));
             }
         });

@@ -173,7 +173,7 @@ public final class SettingsSync {
                                             : "; restart its agent")
                                     + ", or revert the edit")));
         } catch (ConfigException _) {
-            // An invalid file is reported as agent-config-problem.
+            // An invalid file is reported as config-problem.
         }
         return problems;
     }

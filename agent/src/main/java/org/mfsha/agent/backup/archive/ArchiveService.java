@@ -190,7 +190,7 @@ public final class ArchiveService implements AutoCloseable {
                 active.changelogs().stream().map(ChangelogFile::file).toList());
         status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
         return Stream.concat(
-                        catalogue.problems().stream().map(ProblemId.ARCHIVE_CORRUPT::problem), prunerProblems.stream())
+                        catalogue.problems().stream().map(ProblemId.ARCHIVE_FAILED::problem), prunerProblems.stream())
                 .toList();
     }
 

@@ -77,7 +77,7 @@ final class Pruner {
         List<Problem> problems = new ArrayList<>();
         if (decision.remainingBytes() > maxBytes) {
             problems.add(new Problem(
-                    ProblemId.ARCHIVE_TOO_LARGE,
+                    ProblemId.ARCHIVE_FAILED,
                     "the archive uses " + decision.remainingBytes() / (1 << 20)
                             + " MiB, which exceeds ARCHIVE_MAX_SIZE;"
                             + " nothing more can be deleted, because only the "
@@ -87,7 +87,7 @@ final class Pruner {
         for (Path quarantined : Archive.list(archive.root())) {
             if (quarantined.toString().endsWith(CORRUPT_LABEL)) {
                 problems.add(new Problem(
-                        ProblemId.ARCHIVE_CORRUPT,
+                        ProblemId.ARCHIVE_FAILED,
                         "a corrupt archive file was quarantined in " + quarantined + " and is no longer used;"
                                 + " inspect the directory, then delete it"));
             }

@@ -164,7 +164,7 @@ public final class VerifyService implements AutoCloseable {
                 default -> {}
             }
         });
-        overdueProblem().map(ProblemId.VERIFICATION_OVERDUE::problem).ifPresent(problems::add);
+        overdueProblem().map(ProblemId.VERIFICATION_FAILED::problem).ifPresent(problems::add);
         return List.copyOf(problems);
     }
 

@@ -92,7 +92,7 @@ public final class Api {
     /**
      * Identifies the caller, so that the reply has only problem IDs that it knows.
      *
-     * @param release the caller's version; empty for 0.1.0
+     * @param release the caller's version
      */
     public record Release(Optional<String> release) {}
 
@@ -201,14 +201,12 @@ public final class Api {
     public record SetMaintenance(String node, boolean enabled, String user, String reason) {
         /**
          * The reason that marks a maintenance request as one to dissolve the cluster, or to cancel that. {@code mfsha
-         * leave} sends it. An agent of 0.2.0 turns maintenance mode on or off instead, and shows this text. It must not
-         * change, because 0.2.0 sends it too.
+         * leave} sends it. It must not change, because release 0.4.0 sends and expects it.
          */
         public static final String DISSOLUTION = "mfsha leave: do NOT end this while a plain mfsmaster serves";
 
         /**
-         * The reply of an agent that has recorded the dissolution. An agent of 0.2.0 replies with its message about
-         * maintenance mode instead.
+         * The reply of an agent that has recorded the dissolution.
          */
         public static final String DISSOLVED = "dissolved";
     }
@@ -241,7 +239,7 @@ public final class Api {
     /**
      * Requests a restart permit.
      *
-     * @param allowOutage whether to grant it even if the quorum is lost; empty in release 0.2.0
+     * @param allowOutage whether to grant it even if the quorum is lost
      */
     public record Restart(Optional<Boolean> allowOutage) {}
 

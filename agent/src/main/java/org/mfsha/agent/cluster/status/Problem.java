@@ -7,8 +7,8 @@ import org.mfsha.moosefs.files.Printable;
  * A condition that needs an operator's attention.
  *
  * @param id the kind of problem, which is stable across releases
- * @param severity follows from the ID; release 0.1.0 omits it
- * @param impact follows from the ID too; release 0.1.0 omits it
+ * @param severity follows from the ID
+ * @param impact follows from the ID too
  * @param message the symptom and the remedy; never contains a secret, because it is served over HTTP
  */
 public record Problem(ProblemId id, Optional<Severity> severity, Optional<Impact> impact, String message) {

@@ -147,7 +147,10 @@ public final class RecordJson {
     private static Object enumConstant(Class<?> type, String name, String label) {
         return Arrays.stream(type.getEnumConstants())
                 .filter(constant -> label((Enum<?>) constant).equals(label))
+                .map(Object.class::cast)
                 .findFirst()
+                // Only an agent of another release than the installed one can list an unknown problem.
+                .or(() -> type == ProblemId.class ? Optional.of(ProblemId.AGENT_OUTDATED) : Optional.empty())
                 .orElseThrow(() -> new IllegalArgumentException("unknown value '" + label + "' for " + name));
     }
 

@@ -3,7 +3,6 @@ package org.mfsha.agent.cluster.status;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * The state of the cluster as seen by one node at one point in time.
@@ -40,31 +39,14 @@ public record Status(
         Optional<SynchronousStatus> synchronous,
         Optional<RecoveryStatus> recovery,
         Optional<Redundancy> redundancy) {
-    /** The problems that release 0.1.0 does not know. {@code CompatibilityTest} checks that none is missing. */
-    private static final Set<ProblemId> ADDED_IN_0_2 = Set.of(
-            ProblemId.MASTER_FAILED_DURING_PAUSE,
-            ProblemId.STANDBY_SWAPPED,
-            ProblemId.LEADER_REPLACED,
-            ProblemId.LEADER_PROBE_BLOCKED,
-            ProblemId.MASTER_HUNG,
-            ProblemId.NO_CHUNKSERVERS,
-            ProblemId.DELETIONS_UNVERIFIED,
-            ProblemId.OUTDATED_FILES,
-            ProblemId.CHUNKS_ENDANGERED,
-            ProblemId.CHUNKSERVERS_UNREACHABLE,
-            ProblemId.AGENT_CONFIG_ERROR,
-            ProblemId.MASTER_CONFIG_ERROR,
-            ProblemId.CHECK_FAILED);
-
-    /** The problems that release 0.2.0 does not know. */
-    private static final Set<ProblemId> ADDED_IN_0_3 = Set.of(ProblemId.CHUNKS_MISSING);
-
-    /** The problems that release 0.3.0 does not know. */
-    private static final Set<ProblemId> ADDED_IN_0_4 = Set.of(ProblemId.INTERPOSER_INACTIVE);
-
     /** The problems that release 0.4.0 does not know. */
-    private static final Set<ProblemId> ADDED_IN_0_5 =
-            Set.of(ProblemId.NO_SPARE_VOTE, ProblemId.CHUNKS_REVERTED, ProblemId.REPLIES_LOST);
+    private static final Set<ProblemId> ADDED_IN_0_5 = Set.of(
+            ProblemId.NO_SPARE_VOTE,
+            ProblemId.CHUNKS_REVERTED,
+            ProblemId.REPLIES_LOST,
+            ProblemId.CONFIG_ERROR,
+            ProblemId.CONFIG_PROBLEM,
+            ProblemId.TASK_FAILED);
 
     public Status {
         nodes = List.copyOf(nodes);
@@ -73,48 +55,32 @@ public record Status(
 
     /** Returns a copy with the last takeover replaced. */
     public Status withLastTakeover(Optional<TakeoverRecord> takeover) {
-        return with(takeover, problems, noLeaderId, redundancy);
+        return with(takeover, problems, redundancy);
     }
 
     Status withRedundancy(Redundancy answer, List<Problem> listed) {
-        return with(lastTakeover, listed, noLeaderId, Optional.of(answer));
+        return with(lastTakeover, listed, Optional.of(answer));
     }
 
     /**
-     * Returns a copy that the commands of the given release can parse. After a downgrade, older commands query this
-     * agent until it is restarted, and they reject IDs that they do not know. Such a problem is therefore listed as
-     * {@code agent-outdated}, and such a {@code noLeaderId} is omitted.
-     *
-     * @param release empty for 0.1.0, which does not send its version
+     * Returns a copy that the commands of the given release can parse. After a downgrade, those of 0.4.0 query this
+     * agent until it is restarted, and reject unknown IDs. Such a problem is listed as {@code agent-outdated}.
      */
-    public Status forRelease(Optional<String> release) {
-        boolean isOlder = release.orElse("0.2.0").equals("0.2.0");
-        Predicate<ProblemId> unknown = id -> (ADDED_IN_0_2.contains(id) && release.isEmpty())
-                || (ADDED_IN_0_3.contains(id) && isOlder)
-                || (ADDED_IN_0_4.contains(id) && (isOlder || release.get().matches("0\\.3\\.[0-9]+")))
-                || (ADDED_IN_0_5.contains(id) && (isOlder || release.get().matches("0\\.[34]\\.[0-9]+")));
-        return with(
-                lastTakeover,
-                problems.stream()
-                        .map(problem -> unknown.test(problem.id())
-                                ? ProblemId.AGENT_OUTDATED.problem(
-                                        "[" + problem.id().label() + "] " + problem.message())
-                                : problem)
-                        .toList(),
-                noLeaderId.filter(id -> !isOlder || id != NoLeaderId.DISSOLVED),
-                redundancy);
+    public Status forRelease(String release) {
+        List<Problem> known = problems.stream()
+                .map(problem -> ADDED_IN_0_5.contains(problem.id())
+                        ? ProblemId.AGENT_OUTDATED.problem("[" + problem.id().label() + "] " + problem.message())
+                        : problem)
+                .toList();
+        return release.matches("0\\.4\\.[0-9]+") ? with(lastTakeover, known, redundancy) : this;
     }
 
-    private Status with(
-            Optional<TakeoverRecord> takeover,
-            List<Problem> listed,
-            Optional<NoLeaderId> reasonId,
-            Optional<Redundancy> answer) {
+    private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed, Optional<Redundancy> answer) {
         return new Status(
                 node,
                 leader,
                 noLeaderReason,
-                reasonId,
+                noLeaderId,
                 epoch,
                 leaseRemainingMillis,
                 virtualIp,

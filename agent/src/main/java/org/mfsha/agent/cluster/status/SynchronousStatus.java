@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param waitMicros the recent average time that a reply to a client waited for the standbys; present only on the
  *     leader, and only while it is sending replies
  * @param fallbacks how often the reporting node, as the leader, has continued without a synchronous standby since its
- *     agent started; absent in release 0.1.0
+ *     agent started
  * @param unprotectedMillis for how long it has served without one, including after its takeovers
  */
 public record SynchronousStatus(

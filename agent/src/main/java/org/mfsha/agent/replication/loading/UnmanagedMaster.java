@@ -235,7 +235,7 @@ public final class UnmanagedMaster {
         try {
             Optional<MasterProcess> running = master();
             if (running.isPresent()) {
-                return running.get().portMismatch(config.ports()).map(ProblemId.MASTER_CONFIG_ERROR::problem);
+                return running.get().portMismatch(config.ports()).map(ProblemId.CONFIG_ERROR::problem);
             }
             if (adoptable && !lastSearchError.isEmpty()) {
                 throw new IOException(lastSearchError);

@@ -89,7 +89,7 @@ final class ChunkMonitor {
             waiting(list, chunks, paused ? decision : Decision.RUN).ifPresent(found::add);
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
         } catch (ProtocolException e) {
-            found.add(ProblemId.RECOVERY_MONITOR_FAILED.problem(
+            found.add(ProblemId.TASK_FAILED.problem(
                     "could not decode mfsmaster's counts of chunk copies, so it may accept outdated ones: "
                             + e.getMessage()));
         } catch (IOException e) {
@@ -109,8 +109,7 @@ final class ChunkMonitor {
                 reviewed = OptionalLong.empty();
             }
         } catch (IOException e) {
-            found.add(ProblemId.RECOVERY_MONITOR_FAILED.problem(
-                    "could not enable chunk replication, retrying: " + e.getMessage()));
+            found.add(ProblemId.TASK_FAILED.problem("could not enable chunk replication, retrying: " + e.getMessage()));
         }
         found.stream()
                 .filter(problem -> problems.stream().noneMatch(old -> old.id() == problem.id()))

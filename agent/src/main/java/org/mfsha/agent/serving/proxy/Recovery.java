@@ -465,7 +465,7 @@ public final class Recovery implements AutoCloseable {
                                 .map(ProblemId.DELETIONS_UNVERIFIED::problem),
                         running.stream().flatMap(current -> current.copies().problems().stream()),
                         running.flatMap(current -> current.monitor().problem()).stream()
-                                .map(ProblemId.RECOVERY_MONITOR_FAILED::problem),
+                                .map(ProblemId.TASK_FAILED::problem),
                         absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem))
                 .flatMap(problems -> problems)
                 .toList();

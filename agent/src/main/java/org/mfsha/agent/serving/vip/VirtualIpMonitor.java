@@ -308,8 +308,8 @@ public final class VirtualIpMonitor {
                                 .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
                                         + (hasUnknownCandidate()
                                                 ? ", which may be a candidate whose agent has not "
-                                                        + "responded yet: start all agents; if `mfsha member "
-                                                        + "list` on another node omits this one, run `mfsha "
+                                                        + "responded yet: start all agents; if `mfsha status` "
+                                                        + "on another node omits this one, run `mfsha "
                                                         + "leave` here"
                                                 : ", which is not a node of this cluster: "
                                                         + "remove the address from that host")));

@@ -16,9 +16,9 @@ import org.mfsha.linux.net.Listeners.Listener;
 final class DoctorReportTest {
     private record StubCheck(String subject, List<Finding> findings) implements Check {}
 
-    private static final Finding SLOW = new Finding(ProblemId.MEMORY_LOW, "it is slow", "clients wait", "");
+    private static final Finding SLOW = new Finding(ProblemId.RESOURCES_LOW, "it is slow", "clients wait", "");
     private static final Finding BROKEN =
-            new Finding(ProblemId.KEY_UNUSABLE, "it is broken", "nothing works", "fix it");
+            new Finding(ProblemId.CONFIG_ERROR, "it is broken", "nothing works", "fix it");
 
     private static Status status(Optional<String> leader, long epoch, List<Problem> problems) {
         return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
@@ -35,11 +35,11 @@ final class DoctorReportTest {
         assertThat(report.passed()).containsExactly("ports");
         assertThat(report.worst()).contains(Severity.CRITICAL);
         assertThat(report.text()).isEqualTo("""
-                CRITICAL  [key-unusable] it is broken
+                CRITICAL  [config-error] it is broken
                           nothing works
                           -> fix it
 
-                WARNING   [memory-low] it is slow
+                WARNING   [resources-low] it is slow
                           clients wait
 
                 Passed:   ports

@@ -33,8 +33,8 @@ final class LocalUsersCheckTest {
 
     @Test
     void reportsUnrestrictedHardLinks() throws IOException {
-        assertThat(findings("1\n")).map(Finding::id).doesNotContain(ProblemId.HARD_LINKS_UNPROTECTED);
-        assertThat(findings("0\n")).map(Finding::id).contains(ProblemId.HARD_LINKS_UNPROTECTED);
+        assertThat(findings("1\n")).map(Finding::id).doesNotContain(ProblemId.PATH_UNPROTECTED);
+        assertThat(findings("0\n")).map(Finding::id).contains(ProblemId.PATH_UNPROTECTED);
     }
 
     @Test
