@@ -1,5 +1,6 @@
 package org.mfsha.agent.cli;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +27,8 @@ final class LiveView {
     private final PrintWriter out;
     private final Supplier<Optional<Terminal>> terminal;
     private final CountDownLatch stopped = new CountDownLatch(1);
+
+    @GuardedBy("this")
     private String latest = "";
 
     /** @param terminal supplies the terminal size, which may change at any time */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cli;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.PrintWriter;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
@@ -24,6 +25,8 @@ final class ProgressBar implements AutoCloseable {
     private final Supplier<Optional<Terminal>> terminal;
     private final Supplier<Optional<String>> progress;
     private final ScheduledExecutorService scheduler = Workers.scheduler("progress-bar");
+
+    @GuardedBy("this")
     private boolean drawn;
 
     /** Creates an instance that draws only when {@link #draw} is called. */
@@ -77,6 +80,7 @@ final class ProgressBar implements AutoCloseable {
         out.flush();
     }
 
+    @GuardedBy("this")
     private void clear() {
         if (drawn) {
             out.print(CLEAR_LINE);

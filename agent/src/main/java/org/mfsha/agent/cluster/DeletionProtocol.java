@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,44 +74,72 @@ public final class DeletionProtocol {
     private final long holdTimeout;
 
     /** When each entry was last added or repeated. */
+    @GuardedBy("this")
     private final NavigableMap<Deletion, Long> entries = new TreeMap<>();
 
+    @GuardedBy("this")
     private final Set<Deletion> inherited = new HashSet<>();
 
     /** The entries that are not inherited, oldest first. */
+    @GuardedBy("this")
     private final SequencedSet<Deletion> evictable = new LinkedHashSet<>();
 
+    @GuardedBy("this")
     private final List<Deletion> unsent = new ArrayList<>();
+
+    @GuardedBy("this")
     private final Set<Deletion> unsentFinished = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private final Deque<Update> unconfirmed = new ArrayDeque<>();
 
     /** The actions that release the latest commands, oldest first. */
+    @GuardedBy("this")
     private final Deque<Runnable> held = new ArrayDeque<>();
 
     /** Whether each node keeps a record; no value for a node that has not reported this. */
+    @GuardedBy("this")
     private final Map<String, Boolean> keepers = new HashMap<>();
 
     /**
      * The nodes that have not confirmed an update in time. Commands do not wait for them until they reply again. A
      * node's periodic report does not count as a reply, because it does not show that the node receives messages.
      */
+    @GuardedBy("this")
     private final Set<String> silent = new HashSet<>();
 
+    @GuardedBy("this")
     private final Map<String, Query> queries = new HashMap<>();
+
+    @GuardedBy("this")
     private final Set<String> collectedFrom = new HashSet<>();
+
+    @GuardedBy("this")
     private boolean serving;
+
+    @GuardedBy("this")
     private long servingSince;
+
+    @GuardedBy("this")
     private long sweptAt;
+
+    @GuardedBy("this")
     private long finishedSentAt;
+
+    @GuardedBy("this")
     private long refreshAt;
+
+    @GuardedBy("this")
     private Optional<Deletion> refreshedUpTo = Optional.empty();
 
     /**
      * The number of deletion commands that this node has queued for sending to the other nodes. The serial of an update
      * is the number of the last command in it.
      */
+    @GuardedBy("this")
     private long commands;
 
+    @GuardedBy("this")
     private long lastQuery;
 
     /** The cluster as this node sees it. The methods are called with the record's lock held, and must not block. */
@@ -168,6 +197,7 @@ public final class DeletionProtocol {
         entries.keySet().forEach(this::inherit);
     }
 
+    @GuardedBy("this")
     private void inherit(Deletion deletion) {
         evictable.remove(deletion);
         inherited.add(deletion);
@@ -218,6 +248,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private void add(Deletion deletion, long now) {
         if (entries.size() >= MAX_ENTRIES && !entries.containsKey(deletion) && !evictable.isEmpty()) {
             finished(List.of(evictable.getFirst())); // The reply to the oldest command was most likely missed.
@@ -239,6 +270,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private boolean remove(Deletion deletion) {
         inherited.remove(deletion);
         evictable.remove(deletion);
@@ -284,6 +316,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private void learn(List<Deletion> deletions, long now) {
         for (Deletion deletion : deletions) {
             boolean known = entries.containsKey(deletion);
@@ -294,12 +327,14 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private List<Deletion> pageAfter(Optional<Deletion> last) {
         return last.map(key -> entries.tailMap(key, false)).orElse(entries).keySet().stream()
                 .limit(Deletions.MAX_ENTRIES)
                 .toList();
     }
 
+    @GuardedBy("this")
     private void acceptPage(String node, Deletions page, long now) {
         Query query = queries.get(node);
         if (query != null && query.serial() == page.serial()) {
@@ -313,6 +348,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private void ask(String node, Query query) {
         queries.put(node, query);
         environment.send(node, Deletions.of(Kind.QUERY, query.serial(), query.after()));
@@ -346,6 +382,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private void sendUpdates(long now) {
         while (!unsent.isEmpty() || (!unsentFinished.isEmpty() && now - finishedSentAt >= RETRY.toNanos())) {
             List<Deletion> running =
@@ -365,12 +402,14 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private List<String> recipients() {
         return environment.peers().stream()
                 .filter(node -> keepers.getOrDefault(node, false))
                 .toList();
     }
 
+    @GuardedBy("this")
     private void repeatUpdates(long now) {
         for (Update update : unconfirmed) {
             List<String> missing = recipients().stream()
@@ -395,6 +434,7 @@ public final class DeletionProtocol {
      * Releases the commands that enough voters have confirmed. Nothing is released without the lease, because
      * a successor may already have collected the records and would not learn of these commands.
      */
+    @GuardedBy("this")
     private void releaseConfirmed(long now) {
         if (held.isEmpty() || !environment.hasLease(now)) {
             return;
@@ -420,6 +460,7 @@ public final class DeletionProtocol {
      * Requests the record of each node that has not sent it yet. This continues for as long as this node serves,
      * because a node that returns late may have the only record of a command.
      */
+    @GuardedBy("this")
     private void collect(long now) {
         for (String node : recipients()) {
             Query query = queries.get(node);
@@ -436,6 +477,7 @@ public final class DeletionProtocol {
      * Sends the whole record to the other nodes periodically. It sends one page at a time, so that a large record does
      * not displace election messages.
      */
+    @GuardedBy("this")
     private void refresh(long now) {
         if (now - refreshAt >= 0) {
             List<Deletion> page = pageAfter(refreshedUpTo);
@@ -451,6 +493,7 @@ public final class DeletionProtocol {
         }
     }
 
+    @GuardedBy("this")
     private void sweep(long now) {
         if (now - sweptAt >= REFRESH_INTERVAL) {
             sweptAt = now;

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -21,6 +22,8 @@ public final class DiskProbe {
     private static final Logger LOG = System.getLogger(DiskProbe.class.getName());
 
     private final Path file;
+
+    @GuardedBy("this")
     private CompletableFuture<Write> latest = CompletableFuture.completedFuture(Write.SUCCEEDED);
 
     /**

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +24,14 @@ import org.mfsha.linux.BootClock;
 public final class HealthTable {
     private record Received(HealthReport report, long atNanos) {}
 
+    @GuardedBy("this")
     private final Map<String, Received> reports = new TreeMap<>();
+
     private final AtomicLong knownConfigVersion = new AtomicLong();
+
+    @GuardedBy("this")
     private final Map<String, Map<String, String>> settings = new TreeMap<>();
+
     private final VoterTable voters = new VoterTable();
     private volatile long installedConfigVersion;
     private volatile long installedDigest;

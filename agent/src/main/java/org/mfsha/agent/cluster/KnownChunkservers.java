@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -31,8 +32,14 @@ public final class KnownChunkservers {
 
     private volatile AddressRemap remap = AddressRemap.NONE;
     private volatile boolean keepsCopiesApart;
+
+    @GuardedBy("this")
     private List<ChunkserverList.Chunkserver> servers = List.of();
+
+    @GuardedBy("this")
     private Map<InetSocketAddress, Long> absentSince = Map.of();
+
+    @GuardedBy("this")
     private long listedAt;
 
     /** Reads the settings about chunkservers from an mfsmaster.cfg. */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,9 +22,17 @@ public final class KnownConnections {
 
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
     private long epoch;
+
+    @GuardedBy("this")
     private long serial;
+
+    @GuardedBy("this")
     private List<ClientConnection> current = List.of();
+
+    @GuardedBy("this")
     private Map<Integer, List<ClientConnection>> byPort = Map.of();
+
+    @GuardedBy("this")
     private OptionalLong lastServedNanos = OptionalLong.empty();
 
     /**
@@ -40,6 +49,7 @@ public final class KnownConnections {
         }
     }
 
+    @GuardedBy("this")
     private void update(List<ClientConnection> connections, Duration stall) {
         if (!connections.equals(current)) {
             current = List.copyOf(connections);
@@ -50,6 +60,7 @@ public final class KnownConnections {
     }
 
     /** Starts collecting the given list if it is newer than the current one. Returns false if it is older. */
+    @GuardedBy("this")
     private boolean advanceTo(long newEpoch, long newSerial) {
         int order = newEpoch == epoch ? Long.compare(newSerial, serial) : Long.compare(newEpoch, epoch);
         if (order > 0) {

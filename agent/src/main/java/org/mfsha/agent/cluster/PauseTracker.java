@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,6 +18,8 @@ import org.mfsha.linux.BootClock;
 /** Tracks the state of a pause, from the local core and from the notices of other nodes. Thread-safe. */
 public final class PauseTracker {
     private final Supplier<Optional<PauseView>> view;
+
+    @GuardedBy("this")
     private final Map<NodeId, ReceivedNotice> received = new HashMap<>();
 
     private record ReceivedNotice(PauseNotice notice, long atNanos) {

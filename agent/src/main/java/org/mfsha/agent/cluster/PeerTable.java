@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -19,12 +20,25 @@ public final class PeerTable {
     /** A node is considered unreachable after this time without a heartbeat: three missed heartbeats plus a margin. */
     static final long HEARTBEAT_TIMEOUT_NANOS = 2_000_000_000L;
 
+    @GuardedBy("this")
     private final Map<NodeId, LastSeen> lastSeen = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<NodeId, PeerClock> clocks = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<NodeId, Long> reachableSinceNanos = new HashMap<>();
+
+    @GuardedBy("this")
     private long leaderClockEpoch;
+
+    @GuardedBy("this")
     private Optional<PeerClock> leaderClock = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<PeerStatus> latestLeader = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<LastSeen> leaderHeartbeat = Optional.empty();
 
     /**

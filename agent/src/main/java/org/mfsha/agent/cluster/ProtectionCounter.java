@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -19,10 +20,18 @@ public final class ProtectionCounter {
         UNPROTECTED
     }
 
+    @GuardedBy("this")
     private State state = State.NOT_APPLICABLE;
+
+    @GuardedBy("this")
     private long since;
+
+    @GuardedBy("this")
     private long fallbacks;
+
+    @GuardedBy("this")
     private long unprotectedNanos;
+
     private volatile Optional<Duration> lastSwitchoverGap = Optional.empty();
 
     /** Records the current state. */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -39,7 +40,10 @@ public final class TakeoverHistory {
 
     private final RecordFile<TakeoverRecord> file;
     private final LostChangeStore losses;
+
+    @GuardedBy("this")
     private final TreeMap<Long, TakeoverRecord> byEpoch = new TreeMap<>();
+
     private List<String> lastReceived = List.of();
 
     private TakeoverHistory(RecordFile<TakeoverRecord> file, LostChangeStore losses) throws IOException {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.master;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -76,12 +77,25 @@ final class MasterOutput {
 
     private static final int MAX_REVERTED = 100_000;
 
+    @GuardedBy("this")
     private final Set<Long> reverted = new HashSet<>();
+
+    @GuardedBy("this")
     private boolean initialized;
+
+    @GuardedBy("this")
     private boolean terminating;
+
+    @GuardedBy("this")
     private boolean failed;
+
+    @GuardedBy("this")
     private String lastLine = "mfsmaster produced no output";
+
+    @GuardedBy("this")
     private Optional<String> error = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<RejectedEntry> rejected = Optional.empty();
 
     /** Returns the message in a line, without the syslog prefix and colour codes. */
@@ -138,6 +152,7 @@ final class MasterOutput {
         }
     }
 
+    @GuardedBy("this")
     private boolean acceptRejection(String message) {
         Matcher rejection = REJECTION.matcher(message);
         if (rejection.matches()) {

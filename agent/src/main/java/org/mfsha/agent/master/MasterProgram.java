@@ -1,5 +1,6 @@
 package org.mfsha.agent.master;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,7 +16,11 @@ public final class MasterProgram {
     private static final long TIMEOUT_SECONDS = 5;
 
     private final Path program;
+
+    @GuardedBy("this")
     private Optional<BinaryStamp> cachedStamp = Optional.empty();
+
+    @GuardedBy("this")
     private String cachedVersion = "";
 
     /** The file attributes that change when a package is installed. */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.role;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -58,8 +59,14 @@ public final class Rollback {
     private final ReplicaDirStore store;
     private final Cluster cluster;
     private final KnownConnections connections;
+
+    @GuardedBy("this")
     private boolean running;
+
+    @GuardedBy("this")
     private boolean succeeded;
+
+    @GuardedBy("this")
     private String message = "the agent has restarted: `mfsha history` shows whether the rollback took place";
 
     Rollback(

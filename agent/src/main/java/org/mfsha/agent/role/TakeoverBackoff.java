@@ -1,5 +1,6 @@
 package org.mfsha.agent.role;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.linux.BootClock;
@@ -13,7 +14,10 @@ final class TakeoverBackoff {
     private static final Duration MIN_BACKOFF = Duration.ofSeconds(5);
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
+    @GuardedBy("this")
     private Duration nextBackoff = MIN_BACKOFF;
+
+    @GuardedBy("this")
     private Optional<BackoffPeriod> period = Optional.empty();
 
     private record BackoffPeriod(long untilNanos, String reason) {}

@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -46,8 +47,13 @@ final class ChangelogTailer implements AutoCloseable {
     private final Runnable onAdvanced;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final AtomicLong masterNextVersion = new AtomicLong();
+
+    @GuardedBy("this")
     private Optional<ChangelogFollower> fileReader = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<ChangelogStream> fallbackStream = Optional.empty();
+
     private volatile boolean incomplete;
 
     private ChangelogTailer(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -38,6 +39,8 @@ public final class ChunkOperationResolver {
 
     private final ChunkOperationCheck check;
     private final KnownChunkservers known;
+
+    @GuardedBy("this")
     private boolean asking = true;
 
     private ChunkOperationResolver(ChunkOperationCheck check, KnownChunkservers known) {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 
 /**
@@ -10,6 +11,8 @@ final class ClientBlocker {
     private final RetryUntilDone.Attempt blockAction;
     private final RetryUntilDone.Attempt unblockAction;
     private final RetryUntilDone retries;
+
+    @GuardedBy("this")
     private boolean blocked;
 
     ClientBlocker(RetryUntilDone.Attempt blockAction, RetryUntilDone.Attempt unblockAction, RetryUntilDone retries) {

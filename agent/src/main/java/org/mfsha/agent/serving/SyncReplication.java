@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -44,21 +45,35 @@ public final class SyncReplication {
     private final SynchronousStandbys standbys;
 
     /** All standbys that have ever been subscribed to. The index is the standby's number in {@link #replies}. */
+    @GuardedBy("this")
     private final List<NodeId> slots = new ArrayList<>();
 
+    @GuardedBy("this")
     private long nextVersion;
 
     /**
      * The clock of {@link #standbys}. It does not advance while mfsmaster is busy or stopped, because mfsmaster then
      * neither sends entries nor reads acknowledgements, and a standby must not count as late for that.
      */
+    @GuardedBy("this")
     private long runningNanos;
 
+    @GuardedBy("this")
     private long checkedAtNanos;
+
+    @GuardedBy("this")
     private long polledAtNanos;
+
+    @GuardedBy("this")
     private long windowStartNanos;
+
+    @GuardedBy("this")
     private ReplyControl.Observation atWindowStart;
+
+    @GuardedBy("this")
     private Optional<Long> meanWaitMicros = Optional.empty();
+
+    @GuardedBy("this")
     private Set<NodeId> loggedStandbys = Set.of();
 
     /**
@@ -88,6 +103,7 @@ public final class SyncReplication {
      *
      * @param decision receives the version of mfsmaster's next entry
      */
+    @GuardedBy("this")
     private <T> T decide(LongFunction<T> decision) {
         ReplyControl.Progress progress = replies.lock();
         nextVersion = Math.max(nextVersion, progress.nextVersion());

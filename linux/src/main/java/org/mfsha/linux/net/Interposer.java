@@ -4,6 +4,7 @@ import static org.mfsha.linux.NativeFunction.INT;
 import static org.mfsha.linux.NativeFunction.LONG;
 import static org.mfsha.linux.NativeFunction.POINTER;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -78,7 +79,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
 
     private final Optional<Path> socket;
     private volatile Optional<String> problem;
+
+    @GuardedBy("this")
     private boolean isOpen;
+
+    @GuardedBy("this")
     private long leaseUntilNanos;
 
     private Interposer(Optional<Path> socket, Optional<String> problem) {
@@ -152,6 +157,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         setLease(Math.min(leaseUntilNanos, untilNanos));
     }
 
+    @GuardedBy("this")
     private void setLease(long untilNanos) {
         leaseUntilNanos = untilNanos;
         callIfOpen(SET_LEASE, link, untilNanos);

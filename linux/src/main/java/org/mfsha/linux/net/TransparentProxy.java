@@ -3,6 +3,7 @@ package org.mfsha.linux.net;
 import static org.mfsha.linux.NativeFunction.INT;
 import static org.mfsha.linux.NativeFunction.POINTER;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.BindException;
@@ -69,9 +70,12 @@ public final class TransparentProxy implements AutoCloseable {
     private final ProxyRouting routing;
 
     /** This object's latest listener on the client port. */
+    @GuardedBy("this")
     private Optional<ServerSocketChannel> listener = Optional.empty();
 
     private volatile boolean reserved;
+
+    @GuardedBy("this")
     private boolean bindFailed;
 
     /** @param addresses the virtual IPs, which need not be assigned. The private port is at the first one */
@@ -140,6 +144,7 @@ public final class TransparentProxy implements AutoCloseable {
         closeListener();
     }
 
+    @GuardedBy("this")
     private void closeListener() throws IOException {
         if (listener.isPresent()) {
             listener.get().close();

@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.wire;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -10,6 +11,8 @@ public final class DownloadLimit {
     private static final int BLOCKS_PER_SECOND = 2;
 
     private final LongSupplier bytesPerSecond;
+
+    @GuardedBy("this")
     private long nextBlockAt = System.nanoTime();
 
     /** @param bytesPerSecond supplies the limit before each block; 0 for no limit */

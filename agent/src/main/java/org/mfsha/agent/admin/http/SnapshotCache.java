@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -21,7 +22,11 @@ final class SnapshotCache {
     private final ExecutorService executor;
     private final LongSupplier clock;
     private final Duration timeout;
+
+    @GuardedBy("this")
     private Optional<Future<Snapshot>> current = Optional.empty();
+
+    @GuardedBy("this")
     private long startedNanos;
 
     /**

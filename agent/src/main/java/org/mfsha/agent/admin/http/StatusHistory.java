@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -15,6 +16,7 @@ final class StatusHistory {
     /** Ten minutes of data points, at one every two seconds. */
     static final int CAPACITY = 300;
 
+    @GuardedBy("this")
     private final Deque<DataPoint> points = new ArrayDeque<>();
 
     /**

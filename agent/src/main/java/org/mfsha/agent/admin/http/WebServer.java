@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -72,8 +73,13 @@ public final class WebServer implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timeouts = Workers.scheduler("http-timeouts");
     private final CountDownLatch closed = new CountDownLatch(1);
     private final ConnectionQuota quota = new ConnectionQuota(MAX_CONNECTIONS, this::isNode);
+
+    @GuardedBy("this")
     private final Set<Socket> admitted = new HashSet<>();
+
+    @GuardedBy("this")
     private final Set<Socket> idle = new LinkedHashSet<>(); // oldest first
+
     private volatile Routes routes;
     private volatile ClusterConfig cluster;
     private volatile Optional<ServerSocket> listening = Optional.empty();

@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.operations;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +36,11 @@ public final class RestartPermits {
 
     private final Supplier<ClusterConfig> cluster;
     private final PeerTable peers;
+
+    @GuardedBy("this")
     private Optional<Permit> latest = Optional.empty();
+
+    @GuardedBy("this")
     private long lastPeerRequestNanos;
 
     /** @param incarnation the incarnation number of the requesting agent process, which changes when it restarts */

@@ -1,5 +1,6 @@
 package org.mfsha.agent.admin.readiness;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
@@ -17,8 +18,14 @@ final class CheckFailure {
     private static final long TOLERATED_NANOS = Duration.ofSeconds(15).toNanos();
 
     private final String subject;
+
+    @GuardedBy("this")
     private Optional<String> error = Optional.empty();
+
+    @GuardedBy("this")
     private long firstNanos;
+
+    @GuardedBy("this")
     private long latestNanos;
 
     /**

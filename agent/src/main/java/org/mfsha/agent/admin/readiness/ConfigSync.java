@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.readiness;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.FETCH;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.TIMEOUT;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,8 +72,14 @@ public final class ConfigSync {
 
     private volatile State state;
     private volatile Optional<Problem> problem = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<Map<String, String>> accounts = Optional.empty();
+
+    @GuardedBy("this")
     private boolean validated;
+
+    @GuardedBy("this")
     private long nextHostCheck = BootClock.nanos();
 
     /**

@@ -1,5 +1,6 @@
 package org.mfsha.agent.backup.verify;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +14,8 @@ public final class VerificationLog {
     private static final int MAX_CACHED = 1_000;
 
     private final RecordFile<Verification> file;
+
+    @GuardedBy("this")
     private final List<Verification> recent = new ArrayList<>();
 
     private VerificationLog(RecordFile<Verification> file) throws IOException {
@@ -41,6 +44,7 @@ public final class VerificationLog {
         return recent.isEmpty() ? Optional.empty() : Optional.of(recent.getLast());
     }
 
+    @GuardedBy("this")
     private void cache(Verification verification) {
         recent.add(verification);
         if (recent.size() > MAX_CACHED) {

@@ -1,5 +1,6 @@
 package org.mfsha.agent.backup.verify;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -40,8 +41,10 @@ public final class VerifyService implements AutoCloseable {
     private volatile long intervalMillis;
     private final ScheduledExecutorService executor = Workers.scheduler("verify", Workers.Priority.LOWEST);
 
+    @GuardedBy("this")
     private Run current = new Run(0, new CompletableFuture<>());
     /** Retained because a caller may still poll for its result after the next run has started. */
+    @GuardedBy("this")
     private Run previous = current;
 
     private final long startedAt = System.currentTimeMillis();

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster.crypto;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -17,6 +18,8 @@ final class DatagramEncryptor {
     private final String self;
     private final long incarnation;
     private final IncarnationSalt salt;
+
+    @GuardedBy("this")
     private final Map<String, Channel> channels = new HashMap<>();
 
     DatagramEncryptor(KeyRing keys, String self, long incarnation, IncarnationSalt salt) {
@@ -46,6 +49,7 @@ final class DatagramEncryptor {
         channel(receiver).echo = receiverSalt;
     }
 
+    @GuardedBy("this")
     private Channel channel(String receiver) {
         return channels.computeIfAbsent(receiver, _ -> new Channel());
     }

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,6 +16,8 @@ public final class ConnectionQuota {
 
     private final int maxConnections;
     private final Predicate<InetAddress> isNode;
+
+    @GuardedBy("this")
     private final Map<InetAddress, Integer> connectionCounts = new HashMap<>();
 
     /**
@@ -43,6 +46,7 @@ public final class ConnectionQuota {
         connectionCounts.computeIfPresent(source, (_, count) -> count > 1 ? count - 1 : null);
     }
 
+    @GuardedBy("this")
     private int nonNodeConnections() {
         return connectionCounts.entrySet().stream()
                 .filter(entry -> !isNode.test(entry.getKey()))

@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.InetAddress;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -21,7 +22,10 @@ final class Counters {
     final AtomicLong sent = new AtomicLong();
     final AtomicLong sendFailures = new AtomicLong();
     final AtomicLong received = new AtomicLong();
+
+    @GuardedBy("this")
     private final Map<DropReason, Long> rejected = new EnumMap<>(DropReason.class);
+
     private final RejectedPeers rejectedPeers = new RejectedPeers();
 
     synchronized void reject(DropReason reason, InetAddress source, long nowNanos) {

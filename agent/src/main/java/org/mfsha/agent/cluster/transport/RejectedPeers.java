@@ -1,5 +1,6 @@
 package org.mfsha.agent.cluster.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import org.mfsha.agent.cluster.crypto.DropReason;
 final class RejectedPeers {
     static final int MAX_ENTRIES = 64;
 
+    @GuardedBy("this")
     private final Map<InetAddress, RejectedPeer> bySource = new LinkedHashMap<>();
 
     synchronized void add(InetAddress source, DropReason reason, long nowNanos) {

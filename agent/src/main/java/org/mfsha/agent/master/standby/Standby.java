@@ -1,5 +1,6 @@
 package org.mfsha.agent.master.standby;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -63,7 +64,10 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     private final long pid;
     private final Duration loadTime;
     private final long loadedAtNanos = System.nanoTime();
+
+    @GuardedBy("this")
     private final Map<Long, Filtered> unwritten = new HashMap<>();
+
     private final LogPosition position;
     private volatile boolean gateOpened;
     private volatile boolean superseded;
@@ -264,6 +268,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
      * A write that failed may be repeated, for example when the disk has space again. The filter sees each entry only
      * once.
      */
+    @GuardedBy("this")
     private void write(List<ChangelogEntry> lines) throws IOException {
         List<ChangelogEntry> replayed = new ArrayList<>(lines.size());
         changelog.appendAll(lines, line -> {
@@ -285,6 +290,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
 
     private record Filtered(ChangelogEntry line, boolean replays) {}
 
+    @GuardedBy("this")
     private void abandonUnwritten() {
         if (!unwritten.isEmpty()) {
             unwritten.clear();

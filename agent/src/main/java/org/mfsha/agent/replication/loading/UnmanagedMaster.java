@@ -1,5 +1,6 @@
 package org.mfsha.agent.replication.loading;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -35,7 +36,10 @@ public final class UnmanagedMaster {
     private volatile boolean adoptable;
     private volatile boolean adoptionAllowed;
     private volatile String lastAdoptionFailure = "";
+
+    @GuardedBy("this")
     private Optional<MasterProcess> lastFound = Optional.empty();
+
     private volatile String lastSearchError = "";
     private volatile Optional<AdoptionTarget> adoptionTarget = Optional.empty();
 

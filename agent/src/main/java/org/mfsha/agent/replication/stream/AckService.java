@@ -1,5 +1,6 @@
 package org.mfsha.agent.replication.stream;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -29,7 +30,11 @@ public final class AckService {
 
     private final LinkLookup links;
     private final AckSender ackSender = new AckSender();
+
+    @GuardedBy("this")
     private Optional<KnownLeader> followedLeader = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<CountDownLatch> subscription = Optional.empty();
 
     /** Finds the network links to a node. */
@@ -62,6 +67,7 @@ public final class AckService {
         cancelSubscription();
     }
 
+    @GuardedBy("this")
     private void cancelSubscription() {
         ackSender.stop();
         subscription.ifPresent(CountDownLatch::countDown);

@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.proxy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -43,9 +44,11 @@ final class ChunkMonitor {
     private final Recovery.Reconfiguration enableJobs;
 
     /** The value of {@link Interposer#disconnections} with which the jobs were last resumed. */
+    @GuardedBy("this")
     private OptionalLong reviewed = OptionalLong.empty();
 
     /** Stays in force while the replies cannot be decoded. */
+    @GuardedBy("this")
     private Decision decision = Decision.RUN;
 
     private volatile List<Problem> problems = List.of();

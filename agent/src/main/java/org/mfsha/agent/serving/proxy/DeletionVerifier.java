@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.proxy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -47,8 +48,10 @@ final class DeletionVerifier {
     private final CountDownLatch closed;
 
     /** The chunkservers that are being asked. */
+    @GuardedBy("this")
     private final Set<String> busy = new HashSet<>();
 
+    @GuardedBy("this")
     private final Set<String> failed = new HashSet<>();
 
     /**

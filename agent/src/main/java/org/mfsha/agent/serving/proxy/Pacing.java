@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.proxy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -23,8 +24,13 @@ final class Pacing {
 
     private final LongConsumer startTurn;
     private final int formerChunkservers;
+
+    @GuardedBy("this")
     private Optional<RegistrationPacer> pacer = Optional.empty();
+
+    @GuardedBy("this")
     private boolean fullSpeed;
+
     private volatile RegistrationPacer.Demand demand = RegistrationPacer.Demand.NONE;
     private volatile long turn;
     private volatile long pacingUntil = BootClock.nanos();

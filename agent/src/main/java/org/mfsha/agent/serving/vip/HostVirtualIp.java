@@ -1,5 +1,6 @@
 package org.mfsha.agent.serving.vip;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -57,6 +58,8 @@ final class HostVirtualIp implements VirtualIp {
     private final TransparentProxy proxy;
     private final KnownConnections knownConnections;
     private final Announcer announcer;
+
+    @GuardedBy("this")
     private RuleSelection selection = RuleSelection.INITIAL;
 
     /** The connections from hosted networks that the firewall resets once the virtual IP has left this host. */
@@ -400,6 +403,7 @@ final class HostVirtualIp implements VirtualIp {
                 .collect(Collectors.toSet()));
     }
 
+    @GuardedBy("this")
     private void applyAgain(IOException original) {
         try {
             firewall.apply(selection.rules());

@@ -1,5 +1,6 @@
 package org.mfsha.agent.storage.progress;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
@@ -19,7 +20,11 @@ import java.util.stream.Stream;
 public final class FileReadTracker implements LongSupplier {
     private final List<Path> files;
     private final boolean byChild;
+
+    @GuardedBy("this")
     private OptionalLong readerPid = OptionalLong.empty();
+
+    @GuardedBy("this")
     private long bytesRead;
 
     private FileReadTracker(List<Path> files, boolean byChild) {
@@ -65,6 +70,7 @@ public final class FileReadTracker implements LongSupplier {
      * Updates the byte count from the descriptors of a process, and returns whether that process has one of the files
      * open.
      */
+    @GuardedBy("this")
     private boolean poll(long pid) {
         long precedingBytes = 0;
         boolean isReading = false;
