@@ -283,6 +283,7 @@ public final class DeletionProtocol {
     }
 
     /** Handles a message from another node. */
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     public synchronized void accept(String node, Deletions message, long now) {
         sweep(now); // An idle leader sends nothing, so its successor's query may be the first message for days.
         if (message.kind() == Kind.CONFIRMATION || message.kind() == Kind.PAGE) {
@@ -403,6 +404,7 @@ public final class DeletionProtocol {
     }
 
     @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     private List<String> recipients() {
         return environment.peers().stream()
                 .filter(node -> keepers.getOrDefault(node, false))
@@ -435,6 +437,7 @@ public final class DeletionProtocol {
      * a successor may already have collected the records and would not learn of these commands.
      */
     @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     private void releaseConfirmed(long now) {
         if (held.isEmpty() || !environment.hasLease(now)) {
             return;
@@ -494,6 +497,7 @@ public final class DeletionProtocol {
     }
 
     @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     private void sweep(long now) {
         if (now - sweptAt >= REFRESH_INTERVAL) {
             sweptAt = now;
@@ -508,6 +512,7 @@ public final class DeletionProtocol {
      * Returns whether this leader has collected the deletion records of enough voters for {@link #inherited} to be
      * complete.
      */
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     public synchronized boolean isCollected(long now) {
         List<String> voters = environment.peers().stream()
                 .filter(node -> environment.isVoter(node) && keepers.getOrDefault(node, true))

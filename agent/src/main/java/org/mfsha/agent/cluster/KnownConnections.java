@@ -20,7 +20,10 @@ import org.mfsha.linux.BootClock;
 public final class KnownConnections {
     private static final int CONNECTIONS_PER_MESSAGE = 100;
 
+    @GuardedBy("this")
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
+
+    @GuardedBy("this")
     private long epoch;
 
     @GuardedBy("this")

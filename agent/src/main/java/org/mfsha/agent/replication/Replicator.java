@@ -111,6 +111,7 @@ public final class Replicator {
                 .isPresent();
     }
 
+    /** Returns the service that acknowledges entries to the leader. Thread-safe. */
     public AckService ackService() {
         return ackService;
     }

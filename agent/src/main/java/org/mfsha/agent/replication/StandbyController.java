@@ -664,6 +664,7 @@ public final class StandbyController {
         lifecycle.follow(Optional.empty());
     }
 
+    /** Returns the owner of the replication stream. */
     public Replicator replicator() {
         return replicator;
     }

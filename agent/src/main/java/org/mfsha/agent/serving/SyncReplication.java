@@ -138,6 +138,7 @@ public final class SyncReplication {
      * @param candidates the nodes that may be synchronous standbys
      * @return the in-sync set to propose to the core, which responds through {@link #onInSyncSetAgreed}
      */
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     synchronized Optional<Awaited> check(Set<NodeId> candidates, Set<NodeId> hot, long now) {
         standbys.setHot(hot);
         ReplyControl.Observation observed = replies.observe();

@@ -164,7 +164,11 @@ abstract class ExternalElectionLabTests {
                         .output())
                 .as("source address of local connections on the new leader, which must be the node's own address")
                 .doesNotContain("src " + Cluster.VIRTUAL_IP);
-        assertThat(cluster.on(leader, "ip", "-4", "address").output()).doesNotContain(Cluster.VIRTUAL_IP + "/");
+        assertThat(cluster.on(leader, "ip", "-4", "address").output())
+                .as(
+                        "addresses of the former leader, whose failover manager has logged:%n%s",
+                        Files.readString(failoverManagerLog(leader)))
+                .doesNotContain(Cluster.VIRTUAL_IP + "/");
         cluster.awaitHot(leader);
         awaitAnotherServing();
     }

@@ -98,6 +98,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      * @param metaloggerPort mfsmaster's port for metaloggers, whose output is never held
      * @param chunkserverPort mfsmaster's port for chunkservers
      */
+    @SuppressWarnings("GuardedBy") // No other thread has the new object yet.
     public static Interposer open(Path socket, int metaloggerPort, int chunkserverPort) throws IOException {
         Path absolute = socket.toAbsolutePath();
         var interposer = new Interposer(Optional.of(absolute), Optional.empty());

@@ -269,6 +269,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
      * once.
      */
     @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     private void write(List<ChangelogEntry> lines) throws IOException {
         List<ChangelogEntry> replayed = new ArrayList<>(lines.size());
         changelog.appendAll(lines, line -> {

@@ -35,6 +35,7 @@ public final class LogPreparation {
     private CompletableFuture<Void> lossReported = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
+    /** The result of a preparation. */
     public enum Outcome {
         /** New entries are appended in the existing directory. */
         CONTINUED,
@@ -63,6 +64,7 @@ public final class LogPreparation {
         this.sources = sources;
     }
 
+    /** Starts a preparation, and returns at once. */
     public void start(Step.PrepareLog step, Listener listener) {
         ReplicaState before = lifecycle.state();
         FollowedLeader leader = lifecycle.followedLeader().orElseThrow();

@@ -176,10 +176,12 @@ public final class ReceivedLog implements ReplicaLog {
         return base.metadataId();
     }
 
+    /** Returns the directory of the replica. */
     public Path directory() {
         return base.directory();
     }
 
+    /** Describes this log for the core. */
     public LocalData.Log toLocalData(boolean replicating) {
         DiskData now = snapshot();
         return new LocalData.Log(now.lineage(), now.nextVersion(), metadataId(), replicating);

@@ -39,6 +39,8 @@ public final class ReplicaLifecycle {
     private volatile Optional<PendingRollback> rollback = Optional.empty();
 
     /**
+     * A rollback that is stopping mfsmaster, or is restoring the metadata.
+     *
      * @param version the version that the restored metadata will have
      * @param stopped completed when this node has stopped serving
      */

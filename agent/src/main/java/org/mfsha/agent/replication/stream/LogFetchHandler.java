@@ -23,6 +23,7 @@ public final class LogFetchHandler {
         this.availableLog = availableLog;
     }
 
+    /** Reads one request, and writes the lineage and the requested entries. */
     public void handle(InputStream body, OutputStream response) throws IOException {
         long version = new DataInputStream(body).readLong();
         AvailableLog log = availableLog.get();

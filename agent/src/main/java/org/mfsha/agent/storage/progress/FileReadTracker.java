@@ -52,6 +52,7 @@ public final class FileReadTracker implements LongSupplier {
 
     /** Returns the number of bytes read so far. The value never decreases, even after the reader has closed a file. */
     @Override
+    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     public synchronized long getAsLong() {
         ProcessHandle self = ProcessHandle.current();
         if (!byChild) {

@@ -149,7 +149,7 @@ final class NodeJoinTest {
         assertThat(Files.getPosixFilePermissions(copied)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(Files.readString(file))
                 .contains("\nNODE_NAME = w1\n", "\nLEASE_MILLIS = 400\n")
-                .contains("# Interval at which the leader renews its lease.");
+                .contains("# Lease duration: the time for which");
     }
 
     @Test

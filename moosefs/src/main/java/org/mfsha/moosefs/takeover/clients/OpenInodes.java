@@ -129,6 +129,7 @@ public final class OpenInodes implements InheritedState.OpenFiles {
         return true;
     }
 
+    /** Records that a session has closed a file. */
     public void close(long session, long inode) {
         Session files = sessions.get(session);
         if (files == null || !files.contains(inode)) {
@@ -152,6 +153,7 @@ public final class OpenInodes implements InheritedState.OpenFiles {
         }
     }
 
+    /** Forgets all open files of a session. */
     public void removeSession(long session) {
         Session files = sessions.remove(session);
         if (files != null) {
@@ -195,6 +197,7 @@ public final class OpenInodes implements InheritedState.OpenFiles {
         sessions.keySet().forEach(session -> forEach(session, action));
     }
 
+    /** Visits the inode of each file that a session has open. */
     public void forEach(long session, LongConsumer action) {
         for (int[] table : sessions.getOrDefault(session, Session.NONE).tables) {
             for (int slot = 0; table != null && slot < table.length; slot++) {

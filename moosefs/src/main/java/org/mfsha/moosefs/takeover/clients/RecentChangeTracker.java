@@ -164,6 +164,7 @@ public final class RecentChangeTracker implements Tracker {
                 name.contains("%") ? new String(EscapedName.unescape(name), StandardCharsets.ISO_8859_1) : name);
     }
 
+    /** Returns the changes whose requests a mount may resend. */
     public RecentChanges changes(SessionTracker sessions) {
         operations.values().removeIf(execution -> !isRecent(execution.servedSeconds()));
         Set<Long> senders = operations.isEmpty()

@@ -61,6 +61,7 @@ public final class RecentCreations implements Tracker {
         previousCreate = Optional.empty();
     }
 
+    /** Returns the inode that each recent creation has produced. */
     public Map<Creation, Long> inodes(SessionTracker sessions) {
         Map<Creation, Long> inodes = new HashMap<>();
         for (CreatedFile file : files) {

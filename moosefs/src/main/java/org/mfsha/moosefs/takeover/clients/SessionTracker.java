@@ -156,6 +156,7 @@ public final class SessionTracker implements Tracker {
         return entry.operationName().orElse(SESSION_OPERATION_PREFIX).startsWith(SESSION_OPERATION_PREFIX);
     }
 
+    /** Records that the tracked sessions may differ from those of mfsmaster. */
     public void invalidate() {
         sessions.clear();
         complete = false;

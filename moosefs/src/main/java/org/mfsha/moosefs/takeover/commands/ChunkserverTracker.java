@@ -75,6 +75,7 @@ public final class ChunkserverTracker implements Tracker {
     @Override
     public void acceptUnknown(ChangelogEntry entry) {}
 
+    /** Returns the addresses at which the known chunkservers accept clients. */
     public Set<InetSocketAddress> endpoints() {
         return Set.copyOf(ids.keySet());
     }
