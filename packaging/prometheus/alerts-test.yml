@@ -43,7 +43,7 @@ tests:
   - eval_time: 8m
     alertname: MfshaUnplannedTakeover
     exp_alerts:
-    - exp_labels: { severity: warning, job: mfsha, instance: m2 }
+    - exp_labels: { severity: warning, job: mfsha }
       exp_annotations:
         summary: "A standby took over because the leader or its mfsmaster failed"
         command: "mfsha history"

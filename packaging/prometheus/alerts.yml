@@ -102,7 +102,7 @@ groups:
       command: "systemctl status mfsha"
 
   - alert: MfshaUnplannedTakeover
-    expr: sum by (job, instance) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost|cold-start"}[15m])) > 0
+    expr: max by (job) (increase(mfsha_takeovers_total{reason=~"lease-lost|master-lost|cold-start"}[15m])) > 0
     for: 0s
     labels:
       severity: warning

@@ -28,14 +28,15 @@
 - name: Refuse a node that has lost its voter state
   ansible.builtin.assert:
     that:
-      - mfsha_node.started or not (mfsha_node.has_data or mfsha_node_name in mfsha_used_names)
+      - mfsha_node.started or not (mfsha_node.has_data or mfsha_is_old_voter)
       # An agent that starts on an empty disk creates a blank voter state.
-      - mfsha_node.promised_epoch > 0 or mfsha_node_name not in mfsha_recorded_names
+      - mfsha_node.promised_epoch > 0 or mfsha_node_name not in mfsha_recorded_names or not mfsha_is_old_voter
     fail_msg: >-
       The node {{ mfsha_node_name }} has been a member of the cluster, but {{ mfsha_node.data_path }}/voter-state is
-      missing or blank. It must not vote under this name again, because two leaders could be elected. If the disk is
-      only unmounted, mount it. Otherwise follow steps 1 and 2 of {{ mfsha_lost_disk_guide }}, and set mfsha_node_name
-      to a new name for this host. To abandon the whole cluster and create another, delete {{ mfsha_names_file }} on
+      missing or blank. It must not vote until it is replaced, because two leaders could be elected. If the disk is
+      only unmounted, mount it. Otherwise run `mfsha member remove {{ mfsha_node_name }}` on another node, and
+      `mfsha leave` on this host if it still has its configuration. Then run the playbook again.
+      To abandon the whole cluster and create another, delete {{ mfsha_names_file }} on
       every host.
     quiet: true
 
@@ -55,7 +56,7 @@
 
 - name: Refuse a node that was removed from the cluster
   ansible.builtin.assert:
-    that: mfsha_node.entry in mfsha_members or (mfsha_node.promised_epoch == 0 and mfsha_node_name not in mfsha_used_names)
+    that: mfsha_node.entry in mfsha_members or mfsha_node.promised_epoch == 0
     fail_msg: >-
       The node {{ mfsha_node_name }} was removed from the cluster. Remove it from the inventory, or see
       {{ mfsha_lost_disk_guide }}. If its DATA_PATH was never lost or restored, `mfsha member add` adds it again.

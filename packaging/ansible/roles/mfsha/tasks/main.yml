@@ -40,7 +40,7 @@
       ansible.builtin.copy:
         dest: "{{ mfsha_names_file }}"
         content: |
-          # The Ansible role mfsha does not give these names to a new node.
+          # The Ansible role mfsha recognizes a wiped member by these names.
           {{ (mfsha_used_names + mfsha_nodes | map(attribute='name') | list) | unique(case_sensitive=true) | sort | join(' ') }}
         owner: root
         group: root

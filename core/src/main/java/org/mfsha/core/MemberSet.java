@@ -17,8 +17,15 @@ public record MemberSet(List<Member> members) {
     /**
      * One member of the cluster.
      * @param address the address at which other nodes reach the node; the core does not interpret it
+     * @param firstIncarnation agents ignore lower incarnations, which belong to an earlier node of this name; the core
+     *     does not interpret it
      */
-    public record Member(NodeId id, NodeKind kind, String address) {}
+    public record Member(NodeId id, NodeKind kind, String address, long firstIncarnation) {
+        /** Creates a member that has had no predecessor. */
+        public Member(NodeId id, NodeKind kind, String address) {
+            this(id, kind, address, 0);
+        }
+    }
 
     public MemberSet {
         members = List.copyOf(members);
@@ -52,5 +59,13 @@ public record MemberSet(List<Member> members) {
         var all = new HashSet<>(first.voters());
         all.addAll(second.voters());
         return first.quorum() + second.quorum() > all.size();
+    }
+
+    /** Returns a node's {@link Member#firstIncarnation}, or 0 if it is not listed. */
+    public long firstIncarnationOf(NodeId node) {
+        return members.stream()
+                .filter(member -> member.id().equals(node))
+                .mapToLong(Member::firstIncarnation)
+                .sum();
     }
 }

@@ -4,6 +4,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.RecordJson;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "history",
         description = {
-            "Show the takeovers known to this node, with their phases, recovery and lost "
+            "Show the takeovers known to this node, with their warnings and lost "
                             + "changes, followed by the most recent verifications of this node's replica.",
                     "",
             "Takeover reasons: first-start (the cluster started for the first time); adoption "
@@ -32,6 +33,9 @@ final class HistoryCommand extends AgentCommand {
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
+
+    @Option(names = "--verbose", description = "also show the phases and the recovery of each takeover")
+    private boolean verbose;
 
     @SuppressWarnings("OptionalUsedAsFieldOrParameterType") // picocli leaves the Optional empty if the option is absent
     @Option(
@@ -61,7 +65,10 @@ final class HistoryCommand extends AgentCommand {
         if (takeovers.isEmpty()) {
             out.println("No takeovers recorded.");
         }
-        takeovers.stream().map(StatusText::render).forEach(out::print);
+        String text = takeovers.stream()
+                .map(takeover -> verbose ? StatusText.render(takeover) : StatusText.renderBriefly(takeover))
+                .collect(Collectors.joining());
+        out.print(FileNames.addTo(text, agent.configFile()));
         List<Verification> verifications = agent.request(Api.VERIFICATIONS, Api.EMPTY, TIMEOUT);
         if (!verifications.isEmpty()) {
             out.println("Verifications of this node's replica:");

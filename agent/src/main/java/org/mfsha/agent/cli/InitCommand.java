@@ -121,7 +121,7 @@ final class InitCommand extends BaseCommand {
         List<String> candidates = given.candidates().isEmpty()
                 ? prompt.readList("Other candidates, hosts that can run mfsmaster (NAME or NAME@ADDRESS)")
                 : given.candidates();
-        List<String> witnesses = given.witnesses().isEmpty()
+        List<String> witnesses = given.witnesses().isEmpty() && candidates.size() < 2
                 ? prompt.readList("Witness, a host that only votes, such as a chunkserver "
                         + "(needed with fewer than three candidates)")
                 : given.witnesses();

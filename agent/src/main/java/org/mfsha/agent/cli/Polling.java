@@ -27,10 +27,11 @@ final class Polling {
             throw new CommandException(
                     ExitStatus.FAILED, "gave up after " + timeout.toMinutes() + " minutes: " + message);
         }
-        if (!message.equals(printed)) {
+        String subject = message.replaceAll("\\b[0-9]+\\b", ""); // A changed count is not worth another line.
+        if (!subject.equals(printed)) {
             out.println(message);
             out.flush();
-            printed = message;
+            printed = subject;
         }
         pause();
     }

@@ -10,6 +10,7 @@ import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.Terminal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,6 +44,9 @@ final class StatusCommand extends AgentCommand {
             description = "refresh the status every second until interrupted with Ctrl-C")
     private boolean watch;
 
+    @Option(names = "--wait", description = "first wait for up to a day until a master serves")
+    private boolean wait;
+
     @Override
     public Integer call() throws CommandException, InterruptedException {
         PrintWriter out = out();
@@ -51,10 +55,30 @@ final class StatusCommand extends AgentCommand {
         if (watch) {
             return watch(out, terminal, style);
         }
+        var polling = new Polling(spec.commandLine().getErr(), Duration.ofDays(1));
+        while (wait && !hasMaster()) {
+            polling.pause("waiting for a leader");
+        }
         Status status = status();
-        out.print(json ? RecordJson.pretty(status) + "\n" : StatusText.render(status, style));
+        out.print(
+                json
+                        ? RecordJson.pretty(status) + "\n"
+                        : FileNames.addTo(StatusText.render(status, style), agent.configFile()));
         out.flush();
-        return status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
+        return wait || status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
+    }
+
+    private boolean hasMaster() throws CommandException {
+        try {
+            Status status = status();
+            return status.leader().isPresent()
+                    || status.nodes().stream().anyMatch(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION));
+        } catch (CommandException e) {
+            if (e.exitStatus() == ExitStatus.CONFIGURATION) {
+                throw e;
+            }
+            return false; // The agent may be starting.
+        }
     }
 
     private Status status() throws CommandException {

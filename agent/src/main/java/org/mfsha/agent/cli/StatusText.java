@@ -44,6 +44,14 @@ public final class StatusText {
         return String.join("\n", takeoverLines(takeover)) + "\n";
     }
 
+    /** Formats a takeover as one line, followed by its warnings and lost changes. */
+    static String renderBriefly(TakeoverRecord takeover) {
+        List<String> lines = new ArrayList<>(List.of(summary(takeover)));
+        addWarnings(takeover, lines);
+        addLostChanges(takeover, lines);
+        return String.join("\n", lines) + "\n";
+    }
+
     private List<String> lines(Status status) {
         List<String> lines = new ArrayList<>();
         // Without a leader, the next line already explains that the cluster is dissolved.
@@ -74,7 +82,10 @@ public final class StatusText {
             takeover.warning().ifPresent(line -> lines.add("  " + style.warning(line)));
             takeover.appends()
                     .or(() -> status.recovery().flatMap(RecoveryStatus::appends))
-                    .ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + style.warning(line))));
+                    .ifPresent(appends -> appends.warnings().stream()
+                            .filter(line -> status.problems().stream()
+                                    .noneMatch(each -> each.message().endsWith(line)))
+                            .forEach(line -> lines.add("  " + style.warning(line))));
         });
         if (!status.problems().isEmpty()) {
             lines.add("");
@@ -189,6 +200,9 @@ public final class StatusText {
                 new TextTable("Node", "Kind", "Role", "Ready", "Position", "Lag", "Last seen", "Clock offset");
         for (NodeStatus node : status.nodes()) {
             String self = node.name().equals(status.node()) ? " (here)" : "";
+            boolean inSync = status.synchronous()
+                    .filter(sync -> sync.standbys().contains(node.name()))
+                    .isPresent();
             table.add(
                     node.name() + self,
                     node.kind(),
@@ -197,7 +211,9 @@ public final class StatusText {
                     node.position()
                             .map(position -> position.epoch() + ":" + position.version())
                             .orElse("-"),
-                    node.lagEntries().map(lines -> lines + " entries").orElse("-"),
+                    node.lagEntries()
+                            .map(lines -> lines + (inSync && lines > 0 ? " to replay" : " entries"))
+                            .orElse("-"),
                     node.lastSeenMillis()
                             .map(millis -> duration(millis) + " ago")
                             .orElse("-"),
@@ -248,19 +264,22 @@ public final class StatusText {
         if (takeover.hasAllAcked()) {
             boolean appendsPreserved =
                     takeover.appends().filter(AppendOutcome::preserved).isPresent();
-            return (appendsPreserved ? "no acknowledged change was lost" : "no acknowledged changelog entry was lost")
+            return (appendsPreserved
+                            ? "no acknowledged change was lost"
+                            : "the metadata is complete, but appends are unverified")
                     + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
         }
         if (count > 0) {
             return (takeover.reason().equals(TakeoverRecord.COLD_START) ? "at least " : "") + count
                     + " changes were LOST";
         }
-        return takeover.mayHaveUnknownLoss() ? "the last changes may be LOST" : "no change is known to be lost";
+        return takeover.mayHaveUnknownLoss() ? "the last changes may be LOST" : "completeness is unknown";
     }
 
     private static String header(TakeoverRecord takeover) {
         return "epoch " + takeover.epoch() + ", " + takeover.leader()
-                + takeover.previousLeader().map(from -> " from " + from).orElse("") + ", " + takeover.reason() + ", "
+                + takeover.previousLeader().map(from -> " from " + from).orElse("") + ", " + takeover.reason()
+                + (takeover.reason().equals("lease-lost") ? " (the leader was down or cut off), " : ", ")
                 + takeover.startedAt();
     }
 
@@ -289,19 +308,29 @@ public final class StatusText {
                             .map(count -> "proxied clients: " + count + ", ")
                             .orElse("") + "delayed requests: " + recovery.delayedRequestsTotal()
                     + ", resolved creates: " + recovery.resolvedCreates());
+        });
+        addWarnings(takeover, lines);
+        lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
+        addLostChanges(takeover, lines);
+        return lines;
+    }
+
+    private static void addWarnings(TakeoverRecord takeover, List<String> lines) {
+        takeover.recovery().ifPresent(recovery -> {
             recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
             recovery.appends().ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + line)));
             recovery.resends().ifPresent(resends -> resends.warnings().forEach(line -> lines.add("  " + line)));
         });
         takeover.warning().ifPresent(line -> lines.add("  " + line));
         takeover.reverted().ifPresent(chunks -> lines.add("  " + chunks.warning(takeover.leader())));
-        lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
+    }
+
+    private static void addLostChanges(TakeoverRecord takeover, List<String> lines) {
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {
             lines.add("    and " + (takeover.lostCount() - takeover.lost().size())
                     + " more, listed by `mfsha history --lost " + takeover.epoch() + "`");
         }
-        return lines;
     }
 
     private static String duration(long millis) {

@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Problem;
@@ -97,12 +99,21 @@ public final class Members {
         }
     }
 
-    /** Converts a list of nodes to the form that is stored with an epoch. */
-    public static MemberSet toMemberSet(List<Node> nodes) {
-        return new MemberSet(nodes.stream()
-                .map(node -> new Member(
-                        new NodeId(node.name()), node.kind(), node.addresses().toString()))
-                .toList());
+    /**
+     * Converts nodes into a membership. Present members keep their first incarnations.
+     *
+     * @param incarnationOf returns the current incarnation of a node that is being added
+     */
+    public MemberSet toMemberSet(List<Node> nodes, ToLongFunction<NodeId> incarnationOf) {
+        List<Member> result = new ArrayList<>();
+        for (Node node : nodes) {
+            var id = new NodeId(node.name());
+            long first = cluster().node(node.name()).isEmpty()
+                    ? incarnationOf.applyAsLong(id)
+                    : memberSet.firstIncarnationOf(id);
+            result.add(new Member(id, node.kind(), node.addresses().toString(), first));
+        }
+        return new MemberSet(result);
     }
 
     private static Config withMembers(Config config, MemberSet memberSet) {
@@ -139,6 +150,10 @@ public final class Members {
     public List<Problem> problems() {
         return Stream.concat(isRemoved() ? Stream.of(REMOVED) : Stream.of(), writeFailure.stream())
                 .toList();
+    }
+
+    MemberSet accepted() {
+        return memberSet;
     }
 
     private boolean isRemoved() {

@@ -26,6 +26,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final RecoveryTracker recoveries;
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
+    private final PredecessorVotes votes = new PredecessorVotes();
     private final HealthTable health = new HealthTable();
     private volatile Consumer<Event> electionListener = _ -> {};
 
@@ -107,7 +108,9 @@ public final class MessageDispatcher implements Consumer<Received> {
                         if (filter.contains(from) || message instanceof Message.Promise) {
                             health.configVersionExists(configVersion);
                         }
-                        electionListener.accept(new Event.Received(from, message));
+                        if (votes.admits(from, received.incarnation(), message)) {
+                            electionListener.accept(new Event.Received(from, message));
+                        }
                     }
                 }
                 case PeerMessage.Heartbeat(long settingsHash, var status) -> {

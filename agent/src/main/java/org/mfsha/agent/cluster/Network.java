@@ -70,6 +70,7 @@ public final class Network implements AutoCloseable {
      */
     private final Optional<Inet4Address> clientNetworkAddress;
 
+    private final DatagramSecurity security;
     private final DatagramTransport transport;
     private final StreamClient streams;
     private final StreamClient remoteStreams;
@@ -94,11 +95,9 @@ public final class Network implements AutoCloseable {
                 listenAddresses.size() > 1 && !members.cluster().isExternal()
                         ? members.config().virtualIp().flatMap(virtualIp -> virtualIp.addressInSubnet(self))
                         : Optional.empty();
-        this.transport = new DatagramTransport(
-                listenAddresses,
-                peers(),
-                new DatagramSecurity(keys, self.name(), incarnation, new SecureRandom()),
-                dispatcher);
+        this.security = new DatagramSecurity(keys, self.name(), incarnation, new SecureRandom());
+        rejectPredecessors(members.accepted());
+        this.transport = new DatagramTransport(listenAddresses, peers(), security, dispatcher);
         this.streams = new StreamClient(self.name(), keys, REQUEST_LIMITS);
         this.remoteStreams = new StreamClient(self.name(), keys, REMOTE_LIMITS);
     }
@@ -261,6 +260,7 @@ public final class Network implements AutoCloseable {
             case Message.Promise promise -> promise.memberSet();
             default -> MemberSet.CONFIGURED;
         };
+        rejectPredecessors(memberSet);
         int port = members.cluster().agentPort();
         for (MemberSet.Member member : memberSet.members()) {
             transport.registerPeer(
@@ -271,6 +271,11 @@ public final class Network implements AutoCloseable {
     /** Updates the transport's peers after a membership change. */
     public void updatePeers() {
         transport.setPeers(peers());
+    }
+
+    /** The membership need not be committed, because a node is added only after the removal of its predecessor. */
+    private void rejectPredecessors(MemberSet memberSet) {
+        memberSet.members().forEach(member -> security.rejectBefore(member.id().name(), member.firstIncarnation()));
     }
 
     private Map<String, List<InetSocketAddress>> peers() {

@@ -41,6 +41,11 @@ public final class VoterTable {
         return reports(node, VoterReport::established);
     }
 
+    /** Returns whether a member reports that it has started with an empty disk. */
+    public boolean isLost(Node node) {
+        return reports(node, VoterReport::lost);
+    }
+
     /** Returns whether all other voters are reachable, and none has ever accepted an epoch. */
     public boolean isNew(ClusterConfig cluster) {
         return otherVoters(cluster).allMatch(node -> reports(node, report -> !report.established()));
@@ -82,7 +87,7 @@ public final class VoterTable {
                     + " `mfsha member add` adds it. If it was a member before, see " + GUIDE));
         }
         return cluster.voters().stream()
-                .filter(node -> node.equals(cluster.self()) ? lost : reports(node, VoterReport::lost))
+                .filter(node -> node.equals(cluster.self()) ? lost : isLost(node))
                 .map(node -> ProblemId.NO_VOTER_STATE.problem(node.name()
                         + " has lost its voter state and does not vote: mount its DATA_PATH, or replace the node; see "
                         + GUIDE))

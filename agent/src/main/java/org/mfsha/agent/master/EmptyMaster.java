@@ -146,6 +146,13 @@ final class EmptyMaster implements AutoCloseable {
         }
     }
 
+    /** Returns whether a listening mfsmaster is another process than the one that was started. */
+    boolean isChildOfProgram() throws IOException {
+        return MasterProcess.lockHolder(directory.resolve("data").resolve(MasterProcess.LOCK_FILE))
+                .filter(pid -> pid != process.pid())
+                .isPresent();
+    }
+
     private void pause(String action) throws IOException, InterruptedException {
         if (ProcessState.of(process.pid()) == ProcessState.SLEEPING) {
             sleptNanos = System.nanoTime();

@@ -42,7 +42,11 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
     private static final String STANDARD_BUILD = "install a standard build of a tested MooseFS version";
 
     /** The reason why a program must run without the interposer, and what the operator can do about it. */
-    public record Failure(String cause, String remedy) {}
+    public record Failure(String cause, String remedy) {
+        /** The guard would control only the script, so such a node must not become a standby. */
+        public static final Failure NO_EXEC =
+                new Failure("MASTER_PROGRAM starts mfsmaster as a child process", "end that script with `exec`");
+    }
 
     /** Runs the self-test for this host's mfsmaster, like {@link #run}. Needs no agent and no DATA_PATH. */
     public static Optional<Failure> runOnHost(MasterConfig master) throws IOException, InterruptedException {
@@ -81,6 +85,9 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
                 PacketChannel client = master.connect(ports.clients())) {
             client.send(Packet.empty(Packet.GET_VERSION));
             master.await("reply at 127.0.0.1", () -> hasReply(client));
+            if (master.isChildOfProgram()) {
+                return Optional.of(Failure.NO_EXEC);
+            }
         } catch (IOException e) {
             throw new IOException("could not run an empty mfsmaster: " + Failures.message(e), e);
         }
@@ -99,7 +106,8 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
                 var master = EmptyMaster.start(program, directory, interposer, timeout)) {
             interposer.attach(master.awaitPid());
             if (interposer.problem().isPresent()) {
-                return notLoaded(master);
+                master.connect(ports.clients()).close(); // By then, mfsmaster has locked its directory.
+                return master.isChildOfProgram() ? Optional.of(Failure.NO_EXEC) : notLoaded(master);
             }
             master.await("call poll", () -> interposer.observe().polledAtNanos() != 0);
             // A new file system gets its ID with a first entry, before the main loop (metadata.c, meta_check_id).

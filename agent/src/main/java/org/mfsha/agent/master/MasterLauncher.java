@@ -308,8 +308,11 @@ public final class MasterLauncher {
     private Interposer openInterposer(Path replicaDir) throws IOException, InterruptedException {
         Optional<InterposerProbe.Failure> failure = interposerVerdict.failure();
         if (failure.isPresent()) {
-            return Interposer.inactive(
-                    failure.get().cause() + "; " + failure.get().remedy());
+            String reason = failure.get().cause() + "; " + failure.get().remedy();
+            if (failure.get().equals(InterposerProbe.Failure.NO_EXEC)) {
+                throw new IOException(reason);
+            }
+            return Interposer.inactive(reason);
         }
         MasterPorts ports = config.master().ports();
         try {

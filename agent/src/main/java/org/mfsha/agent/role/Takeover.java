@@ -174,6 +174,9 @@ public final class Takeover {
             if (blocker.isPresent()) {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
+            if (!config.get().cluster().isExternal()) {
+                moveLocalPeers();
+            }
             return new Adoption(unmanaged, stream, host.virtualIp(), host.connections())
                     .run(standby, request.epoch(), () -> lease.leaseUntilNanos(request.epoch()), request.phases());
         } catch (IOException | RuntimeException e) {
@@ -186,6 +189,15 @@ public final class Takeover {
                         () -> standbyController.onStandbyFailed(standby, reason, true));
             }
             throw new IOException(reason, e);
+        }
+    }
+
+    /** Mounts and chunkservers on this host reconnect now, and must not do so from an address that can move. */
+    private void moveLocalPeers() {
+        try {
+            host.virtualIp().preferOwnAddress();
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "local mounts will connect from the virtual IP: {0}", e.getMessage());
         }
     }
 

@@ -118,6 +118,10 @@ final class ProblemCollector {
         for (NodeStatus node : nodes) {
             addNodeProblems(node, leader.equals(Optional.of(node.name())), problems);
         }
+        if (leader.isEmpty() && nodes.stream().anyMatch(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION))) {
+            // No node can be a hot standby before the adoption, and the status already advises it.
+            problems.removeIf(problem -> problem.id() == ProblemId.STANDBY_NOT_READY);
+        }
         VersionsCheck.of(leader, nodes, Map.of())
                 .nextStep()
                 .map(Finding::toProblem)

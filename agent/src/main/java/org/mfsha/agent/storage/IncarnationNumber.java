@@ -3,6 +3,7 @@ package org.mfsha.agent.storage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.moosefs.files.DurableFile;
@@ -11,7 +12,19 @@ import org.mfsha.moosefs.files.DurableFile;
 public final class IncarnationNumber {
     private static final String FILE = "session";
 
+    private static final String JOINED = "joined";
+
     private IncarnationNumber() {}
+
+    /**
+     * Makes a new node count from the current time in milliseconds, and so from above any earlier node of its name.
+     * An agent must not do this on an empty disk by itself, because its real disk may only be unmounted.
+     */
+    public static void startAfterPredecessors(Path dataPath) throws IOException {
+        Files.setPosixFilePermissions(
+                ProtectedPaths.createDirectories(dataPath), PosixFilePermissions.fromString("rwxr-x---"));
+        DurableFile.write(dataPath.resolve(JOINED), List.of(Long.toString(System.currentTimeMillis())));
+    }
 
     /** Returns whether no incarnation number has been allocated yet. */
     static boolean isFirst(Path dataPath) {
@@ -33,8 +46,9 @@ public final class IncarnationNumber {
     }
 
     private static long read(Path file) throws IOException {
+        List<String> initial = DurableFile.read(file.resolveSibling(JOINED)).orElse(List.of("0"));
         try {
-            return Long.parseLong(DurableFile.read(file).orElse(List.of("0")).getFirst());
+            return Long.parseLong(DurableFile.read(file).orElse(initial).getFirst());
         } catch (NumberFormatException e) {
             throw new IOException(file + ": file does not contain a valid incarnation number", e);
         }

@@ -39,7 +39,8 @@ public final class VoterStateFile {
      */
     private static final String NODES = "nodes";
 
-    private static final Pattern NODE = Pattern.compile("(candidate|witness|remote):([^@]+)@([0-9a-f.:+]+)");
+    private static final Pattern NODE =
+            Pattern.compile("(candidate|witness|remote):([^@]+)@([0-9a-f.:+]+)(?:#([0-9]+))?");
 
     private final Path file;
 
@@ -83,7 +84,7 @@ public final class VoterStateFile {
         if (lines.isEmpty()) {
             throw new IOException(
                     file + ": the voter state file is missing, although this node has run before. The node may have"
-                            + " lost a promise and must not vote again under the same name; see "
+                            + " lost a promise and must not vote until it is replaced; see "
                             + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         List<String> text = lines.get();
@@ -114,7 +115,8 @@ public final class VoterStateFile {
             members.add(new Member(
                     new NodeId(node.group(2)),
                     NodeKind.valueOf(node.group(1).toUpperCase(Locale.ROOT)),
-                    node.group(3)));
+                    node.group(3),
+                    node.group(4) == null ? 0 : Long.parseLong(node.group(4))));
         }
         return new MemberSet(members);
     }
@@ -137,7 +139,8 @@ public final class VoterStateFile {
         }
         if (!state.memberSet().equals(MemberSet.CONFIGURED)) {
             lines.add(state.memberSet().members().stream()
-                    .map(member -> member.kind().label() + ":" + member.id() + "@" + member.address())
+                    .map(member -> member.kind().label() + ":" + member.id() + "@" + member.address()
+                            + (member.firstIncarnation() > 0 ? "#" + member.firstIncarnation() : ""))
                     .collect(Collectors.joining(" ", NODES + " ", "")));
         }
         lines.addAll(LineageText.lines(state.accepted()));

@@ -169,6 +169,12 @@ final class InterposerProbeIT {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"true", "unset LD_PRELOAD"})
+    void blamesScriptWithoutExec(String command) throws Exception {
+        assertThat(probeAfter(command + "; \"$@\"; exit")).contains(Failure.NO_EXEC);
+    }
+
     private Optional<Failure> probe(Path program) throws Exception {
         return new InterposerProbe(program, MasterUser.of(MasterConfigFile.parse("")), directory.resolve("run")).run();
     }

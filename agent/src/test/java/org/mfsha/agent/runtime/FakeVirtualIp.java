@@ -214,4 +214,7 @@ final class FakeVirtualIp implements VirtualIp {
         }
         return true;
     }
+
+    @Override
+    public void preferOwnAddress() {}
 }

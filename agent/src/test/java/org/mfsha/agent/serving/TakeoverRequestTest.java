@@ -136,7 +136,7 @@ final class TakeoverRequestTest {
         var record = new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
                 .toRecord(Optional.empty(), Instant.EPOCH, true, unverified, false);
 
-        assertThat(StatusText.render(record).contains("no acknowledged")).isEqualTo(unverified == 0);
+        assertThat(StatusText.render(record).contains("is complete")).isEqualTo(unverified == 0);
         assertThat(StatusText.render(record).contains("3 chunk operations")).isEqualTo(unverified == 3);
     }
 
@@ -145,7 +145,7 @@ final class TakeoverRequestTest {
         "a, LEASE_LOST, true, cold-start, the last changes may be LOST",
         "b, LEASE_LOST, false, lease-lost, the last changes may be LOST",
         "b, FORCED, true, forced, the last changes may be LOST",
-        "a, LEASE_LOST, false, lease-lost, no change is known to be lost"
+        "a, LEASE_LOST, false, lease-lost, completeness is unknown"
     })
     void historyStatesWhetherUnlistedChangesMayBeLost(
             String previousLeader, Reason reason, boolean coldStart, String label, String summary) {

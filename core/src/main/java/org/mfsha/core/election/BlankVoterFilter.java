@@ -41,8 +41,10 @@ public final class BlankVoterFilter implements ElectionStateMachine {
         return delegate.handle(drop ? new Event.Tick() : event, now);
     }
 
+    /** If this node accepted a removal that then fails, it would count as the voter whose promises it has lost. */
     private boolean excludesThisNode(Message message) {
         return message instanceof Message.Accept accept
+                && accept.round() > 0
                 && !accept.memberSet().equals(MemberSet.CONFIGURED)
                 && accept.memberSet().members().stream()
                         .noneMatch(member -> member.id().equals(self));

@@ -276,10 +276,11 @@ final class Campaign extends Role {
         CampaignState next = campaign.withStage(accepting, now + electionTimeout(), now + timing.retryNanos());
         state.campaign = Optional.of(next);
         sendAccepts(next, accepting, memberSet);
-        previousMembers.followers().stream() // Notify removed nodes too; their replies do not count.
+        // Notify removed nodes too. Their replies do not count, and round 0 shows that the removal may still fail.
+        previousMembers.followers().stream()
                 .filter(node -> !context.members.isMember(node))
                 .forEach(node -> context.send(
-                        node, new Message.Accept(campaign.epoch(), 1, lineage, state.localStatus, memberSet)));
+                        node, new Message.Accept(campaign.epoch(), 0, lineage, state.localStatus, memberSet)));
         context.voter.update(
                 state.voter.accepting(campaign.epoch(), lineage, memberSet, now).granting(campaign.epoch(), now));
         checkAccepted();

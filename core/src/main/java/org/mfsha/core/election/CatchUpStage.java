@@ -19,7 +19,6 @@ import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
 import org.mfsha.core.protocol.Message.Propose;
-import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.Resignation;
 
 /**
@@ -286,15 +285,13 @@ final class CatchUpStage extends Role {
     }
 
     /**
-     * Returns the other candidates that may be in the in-sync set and have not reported any data. A node that reports
-     * no data counts as silent, because a newly started agent may not have read its disk yet.
+     * Returns the other candidates that may be in the in-sync set and have not replied. An agent replies only
+     * after it has read its disk.
      */
     private List<NodeId> silentInSyncNodes(CampaignState campaign) {
         return otherCandidates(campaign).stream()
                 .filter(campaign.inSync()::mayContain)
-                .filter(node -> !campaign.peerStatuses()
-                        .getOrDefault(node, ReplicaStatus.EMPTY)
-                        .hasData())
+                .filter(node -> !campaign.peerStatuses().containsKey(node))
                 .toList();
     }
 

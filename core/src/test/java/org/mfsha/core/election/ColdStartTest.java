@@ -33,16 +33,6 @@ final class ColdStartTest {
     }
 
     @Test
-    void keepsWaitingForCandidateThatRepliesBeforeItHasReadItsDisk() {
-        ThreeNodeCluster cluster = bootedWithWitness(A, B)
-                .with(A, 1, ONE, millis -> millis < 5_000 ? ReplicaStatus.EMPTY : cold(1, 1073))
-                .allowFetchFrom(A);
-
-        assertThat(cluster.run(10_000).start().orElseThrow().lineage().last().map(EpochRecord::firstVersion))
-                .contains(1073L);
-    }
-
-    @Test
     void takesOverAloneWhenTheWaitHasExpired() {
         assertThat(bootedWithWitness(A, B).run(60_000).start().orElseThrow().atMillis())
                 .isBetween(30_000L, 33_000L);
@@ -57,6 +47,15 @@ final class ColdStartTest {
 
         assertThat(cluster.with(W, 1, ONE, ReplicaStatus.EMPTY).run(25_000).start())
                 .isEmpty();
+    }
+
+    @Test
+    void doesNotWaitForRunningCandidateWithoutData() {
+        assertThat(bootedWithWitness(A, B)
+                        .with(A, 1, ONE, ReplicaStatus.EMPTY)
+                        .run(15_000)
+                        .start())
+                .isPresent();
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.protocol.Message;
@@ -140,5 +141,18 @@ final class LostDiskTest {
         a.receive(new NodeId("w2"), new Grant(1, renew.round(), 1, ReplicaStatus.EMPTY));
 
         assertThat(a.view().leaseUntil()).isEmpty();
+    }
+
+    @Test
+    void blankVoterAcceptsItsAdmissionButNotARemovalThatMayFail() {
+        var first = new Lineage(List.of(new EpochRecord(1, A, 100, EpochRecord.Reason.FIRST_START)));
+        var without = new MemberSet(List.of(new MemberSet.Member(A, NodeKind.CANDIDATE, "")));
+        ScriptedNode w = blank(W, false);
+
+        w.receive(A, new Message.Accept(1, 0, first, ScriptedNode.hot(1, 100), without));
+        assertThat(w.view().voterState().promised()).isZero();
+
+        w.receive(A, new Message.Accept(1, 1, first, ScriptedNode.hot(1, 100), without));
+        assertThat(w.view().voterState().promised()).isEqualTo(1);
     }
 }

@@ -67,7 +67,7 @@ class SeveralVirtualIpsLabTest extends SharedClusterTests {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             workload.printStalls("host loss with two virtual IPs", fault);
             workload.assertNothingLostSince(fault);
-            assertThat(cluster.mfsha(standby, "history").output()).contains("proxied clients: 2");
+            assertThat(cluster.mfsha(standby, "history", "--verbose").output()).contains("proxied clients: 2");
 
             cluster.lab().powerOn(leader);
             cluster.awaitLog(leader, "hot standby is loaded");

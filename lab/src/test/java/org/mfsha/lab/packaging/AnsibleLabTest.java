@@ -155,7 +155,7 @@ class AnsibleLabTest {
         assertRefused("-e mfsha_start_cluster=true");
 
         onEveryHost("mv /var/lib/mfsha /var/lib/mfsha.aside");
-        assertRefused("must not vote under this name again", "-e", "mfsha_start_cluster=true");
+        assertRefused("must not vote until it is replaced", "-e", "mfsha_start_cluster=true");
         onEveryHost("mv /var/lib/mfsha.aside /var/lib/mfsha");
 
         playbook.run("-e", "mfsha_start_cluster=true");
@@ -239,14 +239,12 @@ class AnsibleLabTest {
         String key = Files.readString(hosts.machine("m2").file(KEY));
         shell("m1", "mfsha step-down && systemctl disable --now mfsha && rm -r /var/lib/mfsha");
         shell("m1", "systemctl start mfsha && systemctl stop mfsha"); // The agent creates a blank voter state.
-        assertRefused("must not vote under this name again");
+        assertRefused("must not vote until it is replaced");
         shell("m1", "rm -r /var/lib/mfsha /etc/mfs/mfsha.cfg /etc/mfs/mfsha.key /etc/mfs/mfsha.used-names");
-        assertRefused("must not vote under this name again");
+        assertRefused("must not vote until it is replaced");
         shell("m2", "mfsha member remove m1");
-        assertRefused("must not vote under this name again");
-        playbook.write("host_vars/m1.yml", "mfsha_node_name: m3");
         playbook.run();
-        assertReady("m2", "m3", "w1");
+        assertReady("m2", "m1", "w1");
         assertThat(hosts.machine("m1").file(KEY)).hasContent(key);
 
         shell("w1", "systemctl disable --now mfsha && rm -r /var/lib/mfsha " + CONFIG + " " + KEY);
@@ -254,7 +252,7 @@ class AnsibleLabTest {
         assertRefused("the role never removes or changes a member");
         shell("m2", "mfsha member remove w1");
         playbook.run();
-        assertReady("m2", "m3", "w2");
+        assertReady("m2", "m1", "w2");
         assertThat(Playbook.changes(playbook.run())).isEqualTo(UNCHANGED);
     }
 

@@ -21,6 +21,22 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return parse(name, lines(name));
     }
 
+    /** Reads the quick start as its section "Other layouts" changes it for a witness, and a dedicated master on m1. */
+    static GuideDocument quickStartWithWitness() {
+        String name = "docs/quick-start.md";
+        String text = String.join("\n", lines(name))
+                .replace(
+                        ": m2,m3",
+                        ": m2\nWitness, a host that only votes, such as a chunkserver (needed with fewer than three"
+                                + " candidates): w1")
+                .replace("# On every host:\necho", "# On m2 and w1:\necho")
+                .replace("# On m2 and m3:", "# On m2:")
+                .replace("m2, m3 since", "m2 since")
+                .replaceAll("m3 +candidate.*", "w1 witness witness ...")
+                .replace("m3", "w1");
+        return parse(name, text.lines().toList());
+    }
+
     private static GuideDocument parse(String name, List<String> lines) {
         List<CodeBlock> blocks = new ArrayList<>();
         String chapter = "";
@@ -45,9 +61,13 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
 
     /** Returns the commands under a level-2 heading, in order, except those of separate blocks. */
     List<Step> steps(String chapter) {
+        return steps(chapter, Hosts.NAMES);
+    }
+
+    List<Step> steps(String chapter, List<String> hosts) {
         return blocks.stream()
                 .filter(block -> block.chapter().equals(chapter) && !block.isSeparate())
-                .flatMap(block -> block.steps(Hosts.NAMES).stream())
+                .flatMap(block -> block.steps(hosts).stream())
                 .toList();
     }
 

@@ -25,23 +25,23 @@ import org.mfsha.lab.system.Await;
 
 /**
  * Runs every command of the operator's guide, in order, on realistic hosts and compares the output with the guide.
- * Alternatives and emergency procedures have tests of their own, which also check the result through a mount.
- * {@link CodeBlock} describes how the code blocks are annotated for this test.
+ * {@link FirstMonthLabTest} covers the quick start. Alternatives and emergency procedures have tests of their own,
+ * which also check the result through a mount. {@link CodeBlock} describes how the code blocks are annotated for this
+ * test.
  */
 @Tag("long")
 @RequiresLab
 @Timeout(1200)
 class GuideLabTest {
     /**
-     * The documents of the guide. Each starts from the state that the previous one leaves, and the last ends with mfsha
-     * disabled.
+     * The documents of the guide. The troubleshooting guide starts from the state that the operations guide leaves.
      */
     static final List<GuideDocument> GUIDE = Stream.of(
                     "docs/quick-start.md", "docs/how-to/operations.md", "docs/how-to/troubleshooting.md")
             .map(GuideDocument::read)
             .toList();
 
-    private static final GuideDocument QUICK_START = GUIDE.getFirst();
+    private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
     private static final GuideDocument TROUBLESHOOTING = GUIDE.getLast();
     private static final String SETUP = "Create the cluster";
     private static final String EMPTY_FILE_SYSTEM = "Start with an empty file system";
@@ -109,11 +109,11 @@ class GuideLabTest {
 
     @Test
     void everyCommandInGuideProducesDocumentedOutput() throws Exception {
-        hosts.startPlainMooseFs();
         var runner = new GuideRunner(hosts);
+        run(runner, QUICK_START, "1. Install the package");
         String chapter = "";
         boolean changed = false;
-        for (GuideDocument document : GUIDE) {
+        for (GuideDocument document : GUIDE.subList(1, GUIDE.size())) {
             for (CodeBlock block : document.blocks()) {
                 if (!block.chapter().equals(chapter)) {
                     if (chapter.equals(EMPTY_FILE_SYSTEM)) { // It links to this setting, which the doctor recommends.
@@ -319,14 +319,6 @@ class GuideLabTest {
     /** Sets up the situation that the given chapter assumes. */
     private void prepare(String chapter, GuideRunner runner) throws Exception {
         switch (chapter) {
-            case EMPTY_FILE_SYSTEM -> {
-                assertThat(hosts.machine("w1").run("cat", "/mnt/mfs/existing")).isEqualTo("existing");
-                for (String leader : List.of("m1", "m2")) {
-                    assertThat(hosts.machine(leader).run("journalctl", "--unit=mfsha"))
-                            .contains("stats file has been loaded");
-                }
-                hosts.resetToFreshInstall();
-            }
             case "Check the cluster status" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
             case "Files were deleted by mistake" -> {
                 hosts.machine("m2").run("systemctl", "start", "mfsha");

@@ -50,7 +50,7 @@ final class GuideRunner {
     /** Creates a runner that ignores the errors that the hosts have logged so far. */
     GuideRunner(Hosts hosts) throws IOException, InterruptedException {
         this.hosts = hosts;
-        for (String host : Hosts.NAMES) {
+        for (String host : hosts.names()) {
             hosts.machine(host).run("journalctl", "--cursor-file=/root/cursor");
         }
     }
@@ -73,7 +73,7 @@ final class GuideRunner {
         hosts.awaitSteadyState();
         List<String> found = new ArrayList<>();
         long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
-        for (String host : Hosts.NAMES) {
+        for (String host : hosts.names()) {
             String alarms;
             do {
                 alarms = hosts.machine(host).run("bash", "-c", LIST_ALARMS);

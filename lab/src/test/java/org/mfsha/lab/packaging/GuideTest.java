@@ -103,7 +103,7 @@ final class GuideTest {
     }
 
     private static Stream<Step> steps(List<CodeBlock> blocks) {
-        return blocks.stream().flatMap(block -> block.steps(Hosts.NAMES).stream());
+        return blocks.stream().flatMap(block -> block.steps(Hosts.TRIO).stream());
     }
 
     private static String withoutComment(Step step) {

@@ -21,8 +21,11 @@ final class Hosts implements AutoCloseable {
     static final List<String> NAMES = List.of("m1", "m2", "w1");
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static final List<String> ADDRESSES = List.of("10.77.0.11", "10.77.0.12", "10.77.0.21");
-    private static final List<String> CHUNKSERVERS = List.of("m2", "w1");
+    /** The hosts of the quick start, which have all roles. */
+    static final List<String> TRIO = List.of("m1", "m2", "m3");
+
+    private static final Map<String, String> ADDRESSES =
+            Map.of("m1", "10.77.0.11", "m2", "10.77.0.12", "m3", "10.77.0.13", "w1", "10.77.0.21");
     private static final String VIRTUAL_IP = "10.77.0.100";
     private static final String COPY_EXAMPLES =
             "cd /usr/share/doc/moosefs-master/examples && cp mfsmaster.cfg mfsexports.cfg /etc/mfs/";
@@ -42,7 +45,20 @@ final class Hosts implements AutoCloseable {
 
     private final Map<String, Machine> machines = new LinkedHashMap<>();
 
-    private Hosts() {}
+    /** Has the bridge, so that any host can fail. */
+    private final Machine network;
+
+    private Hosts(Machine network) {
+        this.network = network;
+    }
+
+    List<String> names() {
+        return List.copyOf(machines.keySet());
+    }
+
+    private List<String> chunkservers() {
+        return names().equals(TRIO) ? TRIO : List.of("m2", "w1");
+    }
 
     /**
      * Boots and prepares the hosts.
@@ -51,10 +67,14 @@ final class Hosts implements AutoCloseable {
      * @param debianPackage the mfsha package file
      */
     static Hosts boot(Path directory, Path debianPackage) throws IOException, InterruptedException {
-        Hosts hosts = new Hosts();
+        return boot(directory, debianPackage, NAMES);
+    }
+
+    static Hosts boot(Path directory, Path debianPackage, List<String> names) throws IOException, InterruptedException {
+        Hosts hosts = new Hosts(Machine.boot(Files.createDirectory(directory.resolve("network"))));
         boolean complete = false;
         try {
-            for (String name : NAMES) {
+            for (String name : names) {
                 hosts.machines.put(name, Machine.boot(Files.createDirectory(directory.resolve(name))));
             }
             hosts.connect();
@@ -91,21 +111,21 @@ final class Hosts implements AutoCloseable {
     }
 
     private void connect() throws IOException, InterruptedException {
-        Machine witness = machines.get("w1");
-        witness.run("ip", "link", "add", "eth0", "type", "bridge");
-        witness.connect(machines.get("m1"));
-        witness.connect(machines.get("m2"));
-        StringBuilder names = new StringBuilder("127.0.0.1 localhost\n" + VIRTUAL_IP + " mfsmaster\n");
-        for (int i = 0; i < NAMES.size(); i++) {
-            names.append(ADDRESSES.get(i)).append(' ').append(NAMES.get(i)).append('\n');
+        network.run("ip", "link", "add", "eth0", "up", "type", "bridge");
+        for (Machine machine : machines.values()) {
+            network.connect(machine);
         }
-        for (int i = 0; i < NAMES.size(); i++) {
-            Machine machine = machines.get(NAMES.get(i));
+        StringBuilder names = new StringBuilder("127.0.0.1 localhost\n" + VIRTUAL_IP + " mfsmaster\n");
+        for (String name : names()) {
+            names.append(ADDRESSES.get(name)).append(' ').append(name).append('\n');
+        }
+        for (String name : names()) {
+            Machine machine = machines.get(name);
             Files.writeString(machine.file("/etc/hosts"), names);
-            machine.run("hostname", NAMES.get(i));
+            machine.run("hostname", name);
             machine.run("sh", "-c", "hostname >/etc/hostname; mkdir -p /etc/network");
             enable(machine, "lab-network", NETWORK_UNIT);
-            setAddress(machine, ADDRESSES.get(i));
+            setAddress(machine, ADDRESSES.get(name));
             machine.run("rm", "-rf", "/usr/lib/jvm", "/usr/local/lib/jvm", "/opt/java");
         }
     }
@@ -144,16 +164,23 @@ final class Hosts implements AutoCloseable {
 
     /** Makes a candidate disappear without closing its connections. {@link #awaitReboot} starts it again. */
     void crash(String name) throws IOException, InterruptedException {
-        machine("w1").isolate(machine(name));
+        network.isolate(machine(name));
         machine(name).kill();
     }
 
     /** Waits until a candidate that is rebooting has started its services again. */
     void awaitReboot(String name) throws IOException, InterruptedException, TimeoutException {
-        machine(name).bootAfterShutdown();
-        machine("w1").disconnect(machine(name));
-        machine("w1").connect(machine(name));
+        awaitReboot(name, "true");
         machine(name).run("systemctl", "start", "multi-user.target");
+    }
+
+    /** Boots a host again, and runs a script before its network and its services start. */
+    void awaitReboot(String name, String script) throws IOException, InterruptedException, TimeoutException {
+        machine(name).bootAfterShutdown();
+        machine(name).run("sh", "-ec", script);
+        network.disconnect(machine(name));
+        network.connect(machine(name));
+        machine(name).run("systemctl", "start", "network-online.target", "ssh-server");
     }
 
     /**
@@ -166,7 +193,7 @@ final class Hosts implements AutoCloseable {
         machine("m1").run("systemctl", "enable", "moosefs-master");
         machine("m2")
                 .attempt("systemctl", "enable", "--now", "moosefs-master"); // As the package does; it cannot start.
-        for (String name : CHUNKSERVERS) {
+        for (String name : chunkservers()) {
             machine(name).run("sh", "-ec", """
                     cp /usr/share/doc/moosefs-chunkserver/examples/mfschunkserver.cfg /etc/mfs/
                     install -d -o mfs -g mfs /srv/chunks
@@ -175,7 +202,7 @@ final class Hosts implements AutoCloseable {
                     """);
         }
         // A chunk gets only one copy until both chunkservers have reported their space.
-        machine("w1").run("sh", "-ec", """
+        machine(names().getLast()).run("sh", "-ec", """
                 mkdir /mnt/mfs
                 mfsmount /mnt/mfs >/dev/null 2>&1
                 until echo existing >/mnt/mfs/existing && mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'
@@ -209,24 +236,9 @@ final class Hosts implements AutoCloseable {
     /** Saves the agents' logs in {@code build/guide-logs} for diagnosing failures. */
     void saveLogs() throws IOException, InterruptedException {
         Path directory = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs"));
-        for (String name : NAMES) {
-            String log = machine(name).attempt("journalctl", "--unit=mfsha").output();
+        for (String name : names()) {
+            String log = machine(name).attempt("journalctl").output();
             Files.writeString(directory.resolve(name + ".log"), log);
-        }
-    }
-
-    /** Resets all hosts to a fresh installation of MooseFS and mfsha. */
-    void resetToFreshInstall() throws IOException, InterruptedException {
-        machine("w1").run("sh", "-c", "umount /mnt/mfs && rmdir /mnt/mfs");
-        for (String name : CHUNKSERVERS) {
-            machine(name).run("sh", "-c", "systemctl disable --now moosefs-chunkserver && rm -r /srv/chunks");
-        }
-        for (Machine machine : machines.values()) {
-            machine.run(
-                    "sh",
-                    "-c",
-                    "systemctl disable --now mfsha && rm -rf /var/lib/mfsha /var/lib/mfs/* /var/lib/mfs/.mfsmaster.lock"
-                            + " /etc/mfs/*.cfg /etc/mfs/mfsha.key");
         }
     }
 
@@ -265,5 +277,6 @@ final class Hosts implements AutoCloseable {
         for (Machine machine : machines.values()) {
             machine.close();
         }
+        network.close();
     }
 }

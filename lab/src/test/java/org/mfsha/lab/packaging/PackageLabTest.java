@@ -231,7 +231,7 @@ class PackageLabTest {
         assertThat(leaderMachine.run("mfsha", "status")).contains("[agent-outdated]");
         assertThat(leaderMachine.attempt("dpkg", "--remove", "mfsha"))
                 .satisfies(refused -> assertThat(refused.exit()).isEqualTo(1))
-                .satisfies(refused -> assertThat(refused.output()).contains("the cluster needs this node"));
+                .satisfies(refused -> assertThat(refused.output()).contains("mfsha member remove"));
 
         leaderMachine.run("mfsha", "resume");
         leaderMachine.run("mv", "/usr/lib/mfsha", "/usr/lib/mfsha.away");
@@ -283,6 +283,7 @@ class PackageLabTest {
                 .as("conffiles, about which dpkg prompts during upgrades")
                 .doesNotContain("/mfsha.cfg");
 
+        witness.run("systemctl", "stop", "mfsha");
         witness.run("dpkg", "--remove", "mfsha");
         assertThat(witness.attempt("pgrep", "java").output()).isEmpty();
         witness.run("ls", "/etc/mfs/mfsha.cfg", "/etc/mfs/mfsha.key", "/var/lib/mfsha/voter-state");

@@ -75,9 +75,9 @@ class AbsentMountLabTest extends RecoveryTests {
         });
 
         cluster.awaitProblem("w1", "appends-at-risk", inodeOf("risk.log"));
-        assertThat(cluster.mfsha("w1", "history").output()).contains(inodeOf("risk.log"));
-        assertThat(cluster.mfsha("w1", "status").output())
-                .doesNotContain("no acknowledged change was lost", "risk.log");
+        assertThat(cluster.mfsha("w1", "history").output()).contains("risk.log (inode ");
+        assertThat(cluster.mfsha("w1", "status").output()).doesNotContain("no acknowledged change was lost");
+        assertThat(cluster.mfsha("w1", "status", "--json").output()).doesNotContain("risk.log");
     }
 
     @Tag("long")

@@ -240,7 +240,7 @@ class LostChunkCommandsLabTest {
             cluster.lab().switchover(Optional.empty());
 
             operations.assertNothingLost("before", "during");
-            assertThat(cluster.mfsha(standby, "status").output()).contains("no acknowledged change");
+            assertThat(cluster.mfsha(standby, "status").output()).containsPattern("no acknowledged change|is complete");
             assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2))
                     .isEmpty();
             // The former leader replays the takeover entries, and must arrive at the same metadata.
@@ -356,7 +356,7 @@ class LostChunkCommandsLabTest {
             cluster.lab().kill("client1", ProcessSelector.ALL); // Stops the application.
 
             cluster.awaitProblem(standby, "chunks-missing", "at index 0 of inode");
-            assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("no acknowledged");
+            assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("no acknowledged", "is complete");
             assertThat(cluster.log(standby))
                     .contains("(/live/duplicated-truncated)", "which a snapshot may still have");
             cluster.awaitProblem("w1", "chunkservers-unreachable", standby);

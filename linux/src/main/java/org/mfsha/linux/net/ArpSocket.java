@@ -44,7 +44,9 @@ public final class ArpSocket implements AutoCloseable {
      */
     public static ArpSocket open(String interfaceName) throws IOException {
         MacAddress mac = InterfaceAddresses.mac(interfaceName)
-                .orElseThrow(() -> new IOException("could not find Ethernet interface " + interfaceName));
+                .orElseThrow(
+                        () -> new IOException(interfaceName + " is missing or has no ARP: use an Ethernet interface,"
+                                + " or a routed virtual IP with INTERFACE = lo"));
         byte[] link = linkAddress(NetworkInterface.getByName(interfaceName).getIndex());
         NativeSocket socket =
                 NativeSocket.open(AF_PACKET, SOCK_RAW, Short.toUnsignedInt(Short.reverseBytes(ETH_P_ARP)));

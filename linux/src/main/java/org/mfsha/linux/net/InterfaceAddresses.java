@@ -4,18 +4,56 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.mfsha.linux.LinuxException;
 
 /** Queries the current addresses and link state of this host's network interfaces. */
 public final class InterfaceAddresses {
     private static final int ETHERNET_ADDRESS_BYTES = 6;
 
+    // Constants of rtnetlink(7).
+    private static final short NEW_ADDRESS = 20;
+    private static final short DELETE_ADDRESS = 21;
+    private static final short CREATE_WITH_ACK = 0x405;
+    private static final byte AF_INET = 2;
+    private static final int IFA_LOCAL = 2;
+
     private InterfaceAddresses() {}
+
+    /**
+     * Moves an address behind the others in its subnet. The kernel uses the first one as the source of new connections,
+     * even to the others (net/ipv4/fib_frontend.c). One system call removes and adds the address, so it survives a
+     * crash of the caller, and its connections stay open.
+     *
+     * @throws IOException if {@code promote_secondaries} is off, because the other addresses would be removed too
+     */
+    public static void makeSecondary(String interfaceName, Inet4Address address, int prefixLength) throws IOException {
+        Path setting = Path.of("/proc/sys/net/ipv4/conf", interfaceName, "promote_secondaries");
+        if (Files.readString(setting).startsWith("0")) {
+            throw new IOException(setting + " is 0");
+        }
+        byte[] header = {AF_INET, (byte) prefixLength, 0, 0, 0, 0, 0, 0};
+        ByteBuffer.wrap(header)
+                .order(ByteOrder.nativeOrder())
+                .putInt(4, find(interfaceName).orElseThrow().getIndex());
+        byte[] local = Netlink.attribute(IFA_LOCAL, address.getAddress());
+        byte[] delete = Netlink.message(DELETE_ADDRESS, Netlink.REQUEST, header, local);
+        byte[] add = Netlink.message(NEW_ADDRESS, CREATE_WITH_ACK, header, local);
+        try (Netlink netlink = Netlink.open(Netlink.ROUTE)) {
+            int errno = Netlink.errno(netlink.query(
+                    ByteBuffer.allocate(2 * add.length).put(delete).put(add)));
+            if (errno != 0) {
+                throw LinuxException.of("netlink", errno);
+            }
+        }
+    }
 
     /** Returns whether the interface exists and has the address. */
     public static boolean has(String interfaceName, Inet4Address address) throws IOException {

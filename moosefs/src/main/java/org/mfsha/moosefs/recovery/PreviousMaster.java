@@ -1,6 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -56,7 +57,13 @@ public record PreviousMaster(
      * so that it can fail their resent requests and overtaken writes.
      */
     public Map<Long, Duration> departed() {
-        return mounts.departed(outage, carriedOver);
+        if (!evidence.contains(Evidence.REPLIES_DELIVERED) || carriedOver.isEmpty()) {
+            return mounts.departed(outage, carriedOver);
+        }
+        // These were absent for a whole recovery, which has reported them. Appends have ignored them since.
+        Map<Long, Duration> departed = new HashMap<>(mounts.departed(outage, Set.of()));
+        departed.keySet().removeAll(carriedOver);
+        return departed;
     }
 
     /** Returns the sessions that may hold append reservations which the new master does not know. */

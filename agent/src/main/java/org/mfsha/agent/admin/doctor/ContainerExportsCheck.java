@@ -121,6 +121,10 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     }
 
     private boolean isAdmitted(InetAddress client) {
+        return admits(entries, client);
+    }
+
+    static boolean admits(List<String> entries, InetAddress client) {
         return entries.stream().anyMatch(entry -> matches(entry.split(" ", 2)[0], toUnsigned(client)));
     }
 

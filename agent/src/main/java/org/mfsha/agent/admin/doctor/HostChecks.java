@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
@@ -225,7 +226,7 @@ public final class HostChecks {
         try (MasterProbe master = MasterProbe.connect(
                 new InetSocketAddress(virtualIp, config.master().ports().clients()), PROBE_TIMEOUT)) {
             var serving = new ServingCheck(master.info(), master.chunkservers(), master.clients());
-            var moving = new MovingPeersCheck(serving, config.virtualIpAddresses());
+            var moving = new MovingPeersCheck(serving, adoptionMovesPeers() ? List.of() : config.virtualIpAddresses());
             return config.cluster().self().kind().hasReplica()
                     ? List.of(
                             serving,
@@ -373,5 +374,20 @@ public final class HostChecks {
         } catch (IOException _) {
             return 0; // The file was deleted after it was listed.
         }
+    }
+
+    /** Returns whether the adoption will give local peers the node's address, and the exports admit that. */
+    private boolean adoptionMovesPeers() throws IOException {
+        if (!agentState.beforeFirstLeader() || config.cluster().isExternal()) {
+            return false;
+        }
+        List<String> exports = SettingsFile.EXPORTS.significantLines(
+                SettingsFile.EXPORTS.read(config.master().cfg()).orElse(""));
+        return !config.cluster().self().kind().hasReplica()
+                || config.virtualIp()
+                        .flatMap(virtualIp ->
+                                virtualIp.addressInSubnet(config.cluster().self()))
+                        .filter(own -> ContainerExportsCheck.admits(exports, own))
+                        .isPresent();
     }
 }

@@ -14,6 +14,9 @@ record InterposerCheck(Optional<Failure> failure) implements Check {
 
     @Override
     public List<Finding> findings() {
+        if (failure.equals(Optional.of(Failure.NO_EXEC))) {
+            return List.of(new Finding(ProblemId.CONFIG_ERROR, Failure.NO_EXEC.cause(), "", Failure.NO_EXEC.remedy()));
+        }
         return failure.stream()
                 .map(found -> new Finding(
                         ProblemId.INTERPOSER_INACTIVE,

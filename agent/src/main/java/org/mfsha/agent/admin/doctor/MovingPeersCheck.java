@@ -33,7 +33,8 @@ record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) imp
                     "a mount on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, waits for a timeout, "
                             + "and fails unless the exports allow its new address",
-                    "allow that host's own address in mfsexports.cfg, and mount again with `-o mfsbind=ADDRESS`"));
+                    "allow that host's own address in mfsexports.cfg; if this warning remains,"
+                            + " mount again with `-o mfsbind=ADDRESS`"));
         }
         return List.copyOf(findings);
     }

@@ -3,13 +3,12 @@ package org.mfsha.agent.admin.hooks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.agent.storage.ProtectedPaths;
 
 /**
  * Finds the hooks under one directory, at paths of the form {@code TYPE/NAME}. The directory is scanned on every call.
@@ -37,7 +36,7 @@ final class HookFiles {
     record ScanResult(List<Path> hooks, List<String> problems) {
         ScanResult {
             hooks = List.copyOf(hooks);
-            problems = List.copyOf(problems);
+            problems = problems.stream().distinct().toList();
         }
     }
 
@@ -107,20 +106,11 @@ final class HookFiles {
         }
     }
 
-    /**
-     * Checks the owner and permissions of a path. Follows symbolic links, because their target is the file that runs.
-     */
+    /** Hooks run as root, so no other user may be able to replace one, its parents, or the target of a link. */
     private static List<String> permissionProblems(Path path) throws IOException {
-        List<String> problems = new ArrayList<>();
-        Object owner = Files.getAttribute(path, "unix:uid");
-        if (!owner.equals(0) && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
-            problems.add(path + " is ignored because it is owned by user " + owner + ": run chown root " + path);
-        }
-        Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
-        if (permissions.contains(PosixFilePermission.GROUP_WRITE)
-                || permissions.contains(PosixFilePermission.OTHERS_WRITE)) {
-            problems.add(path + " is ignored because other users can modify it: run chmod go-w " + path);
-        }
-        return problems;
+        return ProtectedPaths.weakness(path)
+                .map(weakness -> "hooks are ignored because " + weakness + ": run chown root and chmod go-w on it")
+                .stream()
+                .toList();
     }
 }

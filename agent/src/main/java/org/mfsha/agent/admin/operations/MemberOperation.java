@@ -111,6 +111,10 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         String name = node.name();
         Optional<Node> existing = members.cluster().node(name);
         if (existing.isPresent()) {
+            if (voterTable.isLost(existing.get())) {
+                throw new OperationException(
+                        name + " has lost its voter state: run `mfsha member remove " + name + "` first");
+            }
             if (existing.get().equals(node)) {
                 return name + " is already a member of the cluster: " + names(nodes().stream());
             }
@@ -244,13 +248,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                     + ": add another node first, and wait until all nodes are ready");
         }
         return changeMembership(after, node.name(), "removed", dryRun, progress)
-                + (dryRun ? "" : ". If its agent is running, stop it with `systemctl disable --now mfsha`");
+                + (dryRun ? "" : ". If it will not be added again, run `mfsha leave` on its host");
     }
 
     private String changeMembership(
             List<Node> nodes, String name, String change, boolean dryRun, Consumer<String> progress)
             throws OperationException {
-        MemberSet memberSet = Members.toMemberSet(nodes);
+        MemberSet memberSet = toMemberSet(nodes);
         if (MemberSetCodec.size(memberSet) > MemberSetCodec.MAX_BYTES) {
             throw new OperationException("the node names and addresses exceed the size limit of messages "
                     + "between agents: use a shorter name or fewer addresses");
@@ -264,7 +268,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 + " voters can fail without loss of quorum";
         boolean changedOnline = members.wasChangedOnline();
         if (!changedOnline) { // Commit the current membership first, as the fallback if the change fails.
-            propose(Members.toMemberSet(nodes()), dryRun);
+            propose(toMemberSet(nodes()), dryRun);
         }
         for (Node voter : voters(nodes)) {
             if (!dryRun && members.cluster().node(voter.name()).isEmpty()) {
@@ -322,6 +326,11 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         return view.voterState().memberSet().equals(memberSet)
                 && view.leading().isPresent()
                 && view.leaderEpoch() == view.voterState().accepted().epoch();
+    }
+
+    private MemberSet toMemberSet(List<Node> nodes) {
+        return members.toMemberSet(
+                nodes, added -> nonMembers.of(added).orElseThrow().incarnation());
     }
 
     private List<Node> nodes() {

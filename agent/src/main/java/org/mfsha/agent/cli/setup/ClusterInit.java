@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import org.mfsha.agent.admin.doctor.NameResolutionCheck;
 import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.linux.LinuxException;
 
 /**
  * Derives the settings of a cluster's first node from the options of {@code mfsha init} and from this host's network
@@ -164,7 +165,8 @@ public final class ClusterInit {
             return hostNetwork.addressProbe().findOwner(virtualIp, local.interfaceName());
         } catch (IOException e) {
             problems.add("could not send an ARP probe on " + local.interfaceName() + " for "
-                    + virtualIp.getHostAddress() + " (" + e.getMessage() + "); run this command as root");
+                    + virtualIp.getHostAddress() + " (" + e.getMessage() + ")"
+                    + (e instanceof LinuxException ? "; run this command as root" : ""));
             return Optional.empty();
         }
     }

@@ -14,6 +14,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ConfigTemplate;
+import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.agent.storage.ProtectedPaths;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.files.DurableFile;
@@ -60,6 +61,7 @@ public record NewNode(Config config, String fingerprint) {
         try {
             Config config = new ConfigReader().read(file, text);
             requireProtected(config.local().dataPath());
+            IncarnationNumber.startAfterPredecessors(config.local().dataPath());
             writeAtomically(file, text);
             done = true;
             return new NewNode(config, key.fingerprint());

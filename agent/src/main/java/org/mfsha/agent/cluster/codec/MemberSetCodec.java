@@ -32,6 +32,9 @@ public final class MemberSetCodec {
     /** The index of a kind is its code on the wire. */
     private static final List<NodeKind> KINDS = List.of(NodeKind.WITNESS, NodeKind.CANDIDATE, NodeKind.REMOTE);
 
+    /** Precedes a {@link Member#firstIncarnation}, together with the index of its member. */
+    private static final int FIRST_INCARNATION = 0xc0;
+
     private MemberSetCodec() {}
 
     /** Returns whether any member has an IPv6 address or several addresses, which requires the extended encoding. */
@@ -68,6 +71,14 @@ public final class MemberSetCodec {
                 out.write(addresses.primary().getAddress());
             }
         }
+        // These fields end the message, so release 0.4.0 ignores them.
+        for (int i = 0; i < memberSet.members().size(); i++) {
+            long first = memberSet.members().get(i).firstIncarnation();
+            if (first > 0) {
+                out.writeByte(FIRST_INCARNATION | i);
+                out.writeLong(first);
+            }
+        }
     }
 
     private static void write(DataOutputStream out, Addresses addresses) throws IOException {
@@ -86,6 +97,10 @@ public final class MemberSetCodec {
                     new NodeId(in.readUTF()),
                     readKind(in),
                     readAddresses(in, (header & EXTENDED_ADDRESSES) != 0).toString()));
+        }
+        for (int index; (index = in.read() - FIRST_INCARNATION) >= 0 && index < members.size(); ) {
+            Member member = members.get(index);
+            members.set(index, new Member(member.id(), member.kind(), member.address(), in.readLong()));
         }
         return new MemberSet(members);
     }

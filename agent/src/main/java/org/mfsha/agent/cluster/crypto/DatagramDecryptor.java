@@ -19,6 +19,7 @@ final class DatagramDecryptor {
     private final String self;
     private final IncarnationSalt salt;
     private final Map<String, Incarnation> incarnations = new HashMap<>();
+    private final Map<String, Long> firstIncarnations = new HashMap<>();
     private final RateLimiter rateLimiter = new RateLimiter();
 
     DatagramDecryptor(KeyRing keys, String self, IncarnationSalt salt) {
@@ -76,6 +77,10 @@ final class DatagramDecryptor {
         return Optional.ofNullable(incarnations.get(sender)).map(Incarnation::salt);
     }
 
+    void rejectBefore(String sender, long incarnation) {
+        firstIncarnations.merge(sender, incarnation, Math::max);
+    }
+
     private Optional<Incarnation> established(DatagramHeader header) {
         return Optional.ofNullable(incarnations.get(header.sender()))
                 .filter(known ->
@@ -84,7 +89,8 @@ final class DatagramDecryptor {
 
     private DecryptResult admit(DatagramHeader header, Incarnation incarnation, byte[] payload) {
         Incarnation known = incarnations.get(header.sender());
-        if (known != null && incarnation.number() < known.number()) {
+        if (incarnation.number() < firstIncarnations.getOrDefault(header.sender(), 0L)
+                || (known != null && incarnation.number() < known.number())) {
             return new DecryptResult.Rejected(DropReason.OLD_SESSION);
         }
         if (known != null

@@ -53,6 +53,13 @@ public final class DatagramSecurity {
         }
     }
 
+    /** Rejects all further datagrams of a sender whose incarnation is lower than the given one. */
+    public void rejectBefore(String sender, long incarnation) {
+        synchronized (decryptor) {
+            decryptor.rejectBefore(sender, incarnation);
+        }
+    }
+
     private void updateEcho(String sender) {
         decryptor.saltOf(sender).ifPresent(salt -> encryptor.setEcho(sender, salt));
     }

@@ -25,12 +25,13 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
 
     /** Describes the files in which appends may have been overwritten; empty if none is known. */
     public Optional<String> fileWarning() {
-        String more = fileCount > files.size() ? " and " + (fileCount - files.size()) + " more" : "";
+        String more =
+                fileCount > files.size() ? " and " + (fileCount - files.size()) + " more in the leader's log" : "";
         return fileCount == 0
                 ? Optional.empty()
                 : Optional.of("appends continued without waiting for another mount that had the file open;"
                         + " if that mount was appending too, records may be missing: " + String.join(", ", files)
-                        + more + "; the new leader's log has the paths");
+                        + more);
     }
 
     /** Returns one line for each kind of risk. */

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -235,6 +236,28 @@ final class HostVirtualIp implements VirtualIp {
                 .filter(connection ->
                         addresses.stream().noneMatch(connection.client().getAddress()::equals))
                 .toList();
+    }
+
+    @Override
+    public void preferOwnAddress() throws IOException {
+        for (VirtualIpConfig each : configs) {
+            try (var socket = new DatagramSocket()) {
+                socket.connect(new InetSocketAddress(each.address(), DISCARD_PORT)); // This sends nothing.
+                if (socket.getLocalAddress().equals(each.address()) && hasOwnAddressBeside(each)) {
+                    InterfaceAddresses.makeSecondary(each.interfaceName(), each.address(), each.prefixLength());
+                }
+            }
+        }
+    }
+
+    /** Without a further address in the subnet, the kernel would also remove the routes through it. */
+    private static boolean hasOwnAddressBeside(VirtualIpConfig virtualIp) {
+        var subnet = new Subnet(virtualIp.address(), virtualIp.prefixLength());
+        return Host.local().addresses().stream()
+                        .filter(own -> own.interfaceName().equals(virtualIp.interfaceName()))
+                        .filter(own -> own.prefixLength() == subnet.prefixLength() && subnet.contains(own.address()))
+                        .count()
+                > 1;
     }
 
     @Override

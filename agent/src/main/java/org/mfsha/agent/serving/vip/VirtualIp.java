@@ -223,4 +223,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Stops the announcements and deletes the nftables table. */
     @Override
     void close() throws IOException;
+
+    /** Makes this host's new connections use its own address as their source, even while it has a virtual IP. */
+    void preferOwnAddress() throws IOException;
 }

@@ -10,6 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class HookFilesTest {
     @TempDir
@@ -69,8 +71,8 @@ final class HookFilesTest {
         assertThat(scan().hooks()).containsExactly(good);
         assertThat(scan().problems())
                 .containsExactly(
-                        groupWritable + " is ignored because other users can modify it: run chmod go-w "
-                                + groupWritable,
+                        "hooks are ignored because a group can modify " + groupWritable
+                                + ": run chown root and chmod go-w on it",
                         "hook " + notExecutable
                                 + " is not executable: run chmod 755 on it, or add a dot to its name to disable it");
     }
@@ -83,7 +85,9 @@ final class HookFilesTest {
 
         assertThat(scan().hooks()).isEmpty();
         assertThat(scan().problems())
-                .containsExactly(foreign + " is ignored because it is owned by user 12345: run chown root " + foreign);
+                .singleElement()
+                .asString()
+                .contains("the user 12345 can modify " + foreign, "chown root");
     }
 
     @Test
@@ -92,7 +96,10 @@ final class HookFilesTest {
         setPermissions(root.resolve("leader"), "rwxrwxrwx");
 
         assertThat(scan().hooks()).isEmpty();
-        assertThat(scan().problems()).singleElement().asString().contains("chmod go-w " + root.resolve("leader"));
+        assertThat(scan().problems())
+                .singleElement()
+                .asString()
+                .contains("every user can modify " + root.resolve("leader"), "chmod go-w");
     }
 
     @Test
@@ -111,5 +118,19 @@ final class HookFilesTest {
 
         assertThat(none.problems()).isEmpty();
         assertThat(none.scan(HookType.LEADER_START)).isEqualTo(new HookFiles.ScanResult(List.of(), List.of()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"parent", "elsewhere"})
+    void rejectsHookThatAnotherUserCouldReplaceThroughADirectory(String writable) throws Exception {
+        Path directory = Files.createDirectories(root.resolve("parent/hooks/leader"));
+        Files.createSymbolicLink(directory.resolve("10-link"), script("elsewhere/program"));
+        var files = new HookFiles(root.resolve("parent/hooks"));
+        assertThat(files.scan(HookType.LEADER_START).hooks()).hasSize(1);
+
+        setPermissions(root.resolve(writable), "rwxrwxr-x");
+
+        assertThat(files.scan(HookType.LEADER_START).hooks()).isEmpty();
+        assertThat(files.problems()).singleElement().asString().contains("can modify " + root.resolve(writable));
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -158,7 +159,7 @@ final class MemberOperationTest {
     void refusesToChangeOnlyAddressThatAnotherNodeCanReach() {
         members = new Members(
                 config,
-                Members.toMemberSet(ConfigReader.nodes(Map.of(
+                memberSet(ConfigReader.nodes(Map.of(
                         "CANDIDATES", "m1@127.0.0.2+fd00::1, m2@127.0.0.3+fd00::2", "WITNESSES", "self@fd00::3"))));
 
         assertRefused(add("m1", "127.0.0.2+fd00::9"), "only at its first IPv6 address");
@@ -167,7 +168,7 @@ final class MemberOperationTest {
     // Membership received from a leader
 
     private MemberSet fourMembers() {
-        return Members.toMemberSet(Stream.concat(
+        return memberSet(Stream.concat(
                         members.cluster().candidates().stream(),
                         Stream.concat(
                                 Stream.of(new Node("m3", Addresses.parse("127.0.0.9"), NodeKind.CANDIDATE)),
@@ -216,7 +217,7 @@ final class MemberOperationTest {
     private Node selfIn(String witnesses) {
         return new Members(
                         config,
-                        Members.toMemberSet(ConfigReader.nodes(
+                        memberSet(ConfigReader.nodes(
                                 Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))))
                 .cluster()
                 .self();
@@ -258,5 +259,16 @@ final class MemberOperationTest {
         var longerLease = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2", "self"), 9_000), updated);
         assertThat(filter.acceptsFrom(NEW, longerLease.settingsHashFor(Views.SELF)))
                 .isFalse();
+    }
+
+    /** The node that the tests add is in its first incarnation. */
+    private static MemberSet memberSet(List<Node> nodes) {
+        return new MemberSet(nodes.stream()
+                .map(node -> new MemberSet.Member(
+                        new NodeId(node.name()),
+                        node.kind(),
+                        node.addresses().toString(),
+                        Set.of("m1", "m2", "self").contains(node.name()) ? 0 : 1))
+                .toList());
     }
 }

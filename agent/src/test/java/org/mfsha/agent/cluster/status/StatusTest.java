@@ -179,7 +179,7 @@ final class StatusTest {
     @Test
     void rendersTakeoverThatLostNoAcknowledgedChange() {
         var lossless = TakeoverRecords.of(5, "m2", Optional.of("m1"), "lease-lost", true);
-        assertThat(StatusText.render(lossless)).contains("no acknowledged changelog entry was lost");
+        assertThat(StatusText.render(lossless)).contains("the metadata is complete, but appends are unverified");
         assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of())))
                 .contains("no acknowledged change was lost");
         assertThat(renderWith(lossless, new AppendOutcome(false, 2, List.of("inode 5 (10.0.0.7)"), List.of(7L))))
