@@ -10,17 +10,23 @@ import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /**
- * Everything that a recovery knows about the previous master. It determines which protections apply. Immutable.
+ * Describes the previous master, and so determines which protections the recovery proxy applies. Immutable.
  *
  * <pre>
  * kind of takeover                      CHANGELOG_COMPLETE  REPLIES_DELIVERED  carriedOver
- * switchover; adoption                  yes                 yes                usually all sessions
+ * switchover; planned adoption          yes                 yes                usually all sessions
  * switchover during a recovery          yes                 no                 sessions that had returned
  * crash, with a synchronous standby     yes                 no                 none
  * other crash; forced; rollback         no                  no                 none
  * </pre>
  *
- * <p>All protections that are not mentioned here apply after every kind of takeover.
+ * <p>The proxy's other protections apply after every kind of takeover. Two differences precede the proxy:
+ *
+ * <ul>
+ *   <li>After a crash, the takeover reserves the IDs that lost entries may have assigned. It undoes a doubtful
+ *       duplication only if no acknowledged entry is lost. {@code LostTail} is the input of both.
+ *   <li>If the previous leader's host may be down, its chunkservers are not awaited ({@code Recovery.FormerPeers}).
+ * </ul>
  *
  * @param inherited the state of its clients, as derived from the changelog
  * @param chunks what the takeover has done about its unfinished chunk operations; writes to undone chunks fail
@@ -38,7 +44,8 @@ public record PreviousMaster(
     public enum Evidence {
         /**
          * The changelog has every acknowledged entry. Otherwise the end of a write may be missing, so
-         * {@link InheritedLocks} waits less long for it, and {@link ChunkRepair} is more cautious.
+         * {@link InheritedLocks} waits less long for it, and {@link ChunkRepair} erases no empty chunk while a
+         * chunkserver is absent.
          */
         CHANGELOG_COMPLETE,
         /** The replies to all logged changes were sent, so {@link ResentRequests} checks only late mounts. */
@@ -52,9 +59,9 @@ public record PreviousMaster(
     }
 
     /**
-     * Returns the sessions that disconnected while that master was still serving, each with the time since then. No
-     * append or truncation waits for them, and they are not reported. The recovery still gives them time to reconnect,
-     * so that it can fail their resent requests and overtaken writes.
+     * Returns the sessions that disconnected while that master was still serving, each with the time since then. The
+     * result is empty after a switchover during a recovery. The proxy takes them for dead, and does not report them.
+     * The recovery still gives them time to reconnect, so that it can fail their resent requests and overtaken writes.
      */
     public Map<Long, Duration> departed() {
         if (!evidence.contains(Evidence.REPLIES_DELIVERED) || carriedOver.isEmpty()) {

@@ -143,7 +143,10 @@ public final class ReplicaLifecycle {
         return followedLeader.map(leader -> leader.leader().id()).flatMap(peers::masterVersion);
     }
 
-    /** Returns the position to report once mfsmaster has stopped. During a rollback, it keeps other nodes waiting. */
+    /**
+     * Returns the position to report once mfsmaster has stopped. During a rollback, it is so high that no other node
+     * can be elected.
+     */
     public Position finalPosition() {
         Position position = state.position();
         return rollback.map(pending -> new Position(position.epoch(), pending.version()))
