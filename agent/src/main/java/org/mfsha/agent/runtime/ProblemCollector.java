@@ -188,7 +188,7 @@ final class ProblemCollector {
         }
         if (node.role() == Role.SUPERSEDED) {
             problems.add(new Problem(
-                    ProblemId.NODE_REMOVED,
+                    ProblemId.NODE_SUPERSEDED,
                     node.name()
                             + " can no longer vote or serve, because a new cluster was forced without it:"
                             + " see " + Guide.SECOND_SITE.section("When the old site returns")));

@@ -176,7 +176,7 @@ class SecondSiteLabTest {
 
         cluster.on(REMOTE, "nft", "delete table ip fault");
         for (String host : PRIMARY_SITE) {
-            cluster.awaitProblem(host, "node-removed", host);
+            cluster.awaitProblem(host, "node-superseded", host);
         }
         Await.until("m1 to stop serving", Cluster.TIMEOUT, () -> !lab.hasVirtualIp("m1"));
         assertThat(mfsha(REMOTE, 1, "member", "add", member("m2"))).contains("choose another name");
