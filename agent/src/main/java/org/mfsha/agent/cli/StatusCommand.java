@@ -1,6 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -9,9 +10,12 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.workers.Workers;
-import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.linux.Terminal;
+import org.mfsha.moosefs.wire.MasterProbe;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -48,7 +52,7 @@ final class StatusCommand extends AgentCommand {
     private boolean wait;
 
     @Override
-    public Integer call() throws CommandException, InterruptedException {
+    public Integer call() throws CommandException, InterruptedException, ConfigException {
         PrintWriter out = out();
         Optional<Terminal> terminal = Terminal.ofOutput();
         AnsiStyle style = AnsiStyle.detect(terminal.isPresent(), System.getenv());
@@ -68,15 +72,15 @@ final class StatusCommand extends AgentCommand {
         return wait || status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
     }
 
-    private boolean hasMaster() throws CommandException {
+    /** The agent knows no leader before the adoption, or after this node has been removed. */
+    private boolean hasMaster() throws ConfigException {
+        Config config = new ConfigReader().read(agent.configFile());
+        int port = config.master().ports().clients();
         try {
-            Status status = status();
-            return status.leader().isPresent()
-                    || status.nodes().stream().anyMatch(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION));
-        } catch (CommandException e) {
-            if (e.exitStatus() == ExitStatus.CONFIGURATION) {
-                throw e;
-            }
+            return status().leader().isPresent()
+                    || config.virtualIpAddresses().stream()
+                            .anyMatch(address -> MasterProbe.acceptsConnections(new InetSocketAddress(address, port)));
+        } catch (CommandException _) {
             return false; // The agent may be starting.
         }
     }

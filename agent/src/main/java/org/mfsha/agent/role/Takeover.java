@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Exports;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
@@ -174,9 +175,7 @@ public final class Takeover {
             if (blocker.isPresent()) {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
-            if (!config.get().cluster().isExternal()) {
-                moveLocalPeers();
-            }
+            moveLocalPeers();
             return new Adoption(unmanaged, stream, host.virtualIp(), host.connections())
                     .run(standby, request.epoch(), () -> lease.leaseUntilNanos(request.epoch()), request.phases());
         } catch (IOException | RuntimeException e) {
@@ -195,7 +194,9 @@ public final class Takeover {
     /** Mounts and chunkservers on this host reconnect now, and must not do so from an address that can move. */
     private void moveLocalPeers() {
         try {
-            host.virtualIp().preferOwnAddress();
+            if (!config.get().cluster().isExternal() && Exports.admitOwnAddress(config.get())) {
+                host.virtualIp().preferOwnAddress();
+            }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "local mounts will connect from the virtual IP: {0}", e.getMessage());
         }

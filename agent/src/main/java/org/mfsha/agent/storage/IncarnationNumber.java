@@ -10,6 +10,9 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /** Allocates the incarnation number, a persistent counter that increases with every start of the agent. */
 public final class IncarnationNumber {
+    /** Only a node that {@link #startAfterPredecessors} has prepared reaches this number. */
+    public static final long MIN_AFTER_PREDECESSORS = 1_000_000_000_000L;
+
     private static final String FILE = "session";
 
     private static final String JOINED = "joined";

@@ -36,7 +36,9 @@ public final class InterfaceAddresses {
      */
     public static void makeSecondary(String interfaceName, Inet4Address address, int prefixLength) throws IOException {
         Path setting = Path.of("/proc/sys/net/ipv4/conf", interfaceName, "promote_secondaries");
-        if (Files.readString(setting).startsWith("0")) {
+        Path forAll = Path.of("/proc/sys/net/ipv4/conf/all/promote_secondaries");
+        if (Files.readString(setting).startsWith("0")
+                && Files.readString(forAll).startsWith("0")) {
             throw new IOException(setting + " is 0");
         }
         byte[] header = {AF_INET, (byte) prefixLength, 0, 0, 0, 0, 0, 0};

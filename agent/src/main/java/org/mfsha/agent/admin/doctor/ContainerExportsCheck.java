@@ -5,7 +5,6 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
-import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Exports;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.HostedNetworks;
@@ -121,40 +121,6 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     }
 
     private boolean isAdmitted(InetAddress client) {
-        return admits(entries, client);
-    }
-
-    static boolean admits(List<String> entries, InetAddress client) {
-        return entries.stream().anyMatch(entry -> matches(entry.split(" ", 2)[0], toUnsigned(client)));
-    }
-
-    /**
-     * Matches a client against an address in one of the forms of mfsexports.cfg(5), 4.59.2: {@code *}, an address,
-     * address/bits, address/mask or first-last.
-     */
-    private static boolean matches(String pattern, long client) {
-        if (pattern.equals("*")) {
-            return true;
-        }
-        try {
-            String[] parts = pattern.split("[-/]", 2);
-            long first = toUnsigned(Inet4Address.ofLiteral(parts[0]));
-            if (parts.length == 1) {
-                return client == first;
-            }
-            if (pattern.contains("-")) {
-                return first <= client && client <= toUnsigned(Inet4Address.ofLiteral(parts[1]));
-            }
-            long mask = parts[1].contains(".")
-                    ? toUnsigned(Inet4Address.ofLiteral(parts[1]))
-                    : -1L << (Integer.SIZE - Integer.parseInt(parts[1]));
-            return (client & mask) == (first & mask);
-        } catch (IllegalArgumentException _) {
-            return false; // mfsmaster skips an entry with an invalid address, too.
-        }
-    }
-
-    private static long toUnsigned(InetAddress address) {
-        return Integer.toUnsignedLong(ByteBuffer.wrap(address.getAddress()).getInt());
+        return Exports.admit(entries, client);
     }
 }

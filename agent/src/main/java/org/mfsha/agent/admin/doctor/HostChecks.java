@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Exports;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.InstallationFiles;
@@ -376,18 +376,10 @@ public final class HostChecks {
         }
     }
 
-    /** Returns whether the adoption will give local peers the node's address, and the exports admit that. */
+    /** Returns whether the adoption will give the peers on the master's host that node's address. */
     private boolean adoptionMovesPeers() throws IOException {
-        if (!agentState.beforeFirstLeader() || config.cluster().isExternal()) {
-            return false;
-        }
-        List<String> exports = SettingsFile.EXPORTS.significantLines(
-                SettingsFile.EXPORTS.read(config.master().cfg()).orElse(""));
-        return !config.cluster().self().kind().hasReplica()
-                || config.virtualIp()
-                        .flatMap(virtualIp ->
-                                virtualIp.addressInSubnet(config.cluster().self()))
-                        .filter(own -> ContainerExportsCheck.admits(exports, own))
-                        .isPresent();
+        return agentState.beforeFirstLeader()
+                && !config.cluster().isExternal()
+                && (!config.cluster().self().kind().hasReplica() || Exports.admitOwnAddress(config));
     }
 }

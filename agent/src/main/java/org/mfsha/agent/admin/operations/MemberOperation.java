@@ -27,6 +27,7 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.ResultId;
+import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -209,6 +210,12 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                             + " | ssh root@" + host + " mfsha join\n"
                             + "  ssh root@" + host + " systemctl enable --now mfsha\n"
                             + "Then run this command again" + ResultId.NO_HEARTBEAT.tag());
+        }
+        if (members.wasMember(node.name())
+                && !voterTable.isEstablished(node)
+                && nonMembers.of(id).orElseThrow().incarnation() < IncarnationNumber.MIN_AFTER_PREDECESSORS) {
+            throw new OperationException(node.name() + " could not be distinguished from its old disk: run `mfsha"
+                    + " leave` and `mfsha join` on that host, or give it another name");
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {
