@@ -198,7 +198,7 @@ public final class Takeover {
                 host.virtualIp().preferOwnAddress();
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "local mounts will connect from the virtual IP: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "local mounts may stall at the first switchover: {0}", e.getMessage());
         }
     }
 

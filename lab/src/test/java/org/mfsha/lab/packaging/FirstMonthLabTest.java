@@ -115,7 +115,7 @@ class FirstMonthLabTest {
         }
         assertHealthy("the setup");
         assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
-        assertThat(shell("m1", "ss -Htnp src 10.77.0.100 dport '<' :9422"))
+        assertThat(shell("m1", "ss -Htnp src 10.77.0.100 dport '<=' :9422"))
                 .doesNotContain("mfsmount", "mfschunkserver");
 
         run(QUICK_START, QUICK_START.steps("Test the cluster", Hosts.TRIO));

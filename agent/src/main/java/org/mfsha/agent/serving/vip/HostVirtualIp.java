@@ -34,6 +34,7 @@ import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Implements {@link VirtualIp} with the sockets and the firewall of this host. Thread-safe. */
@@ -245,7 +246,21 @@ final class HostVirtualIp implements VirtualIp {
                 socket.connect(new InetSocketAddress(each.address(), DISCARD_PORT)); // This sends nothing.
                 if (socket.getLocalAddress().equals(each.address()) && hasOwnAddressBeside(each)) {
                     InterfaceAddresses.makeSecondary(each.interfaceName(), each.address(), each.prefixLength());
+                    resetDataConnectionsFrom(each.address());
                 }
+            }
+        }
+    }
+
+    /** MooseFS reuses idle connections (conncache.c). A write on one that has lost its address would wait for 80 s. */
+    private void resetDataConnectionsFrom(Inet4Address source) throws IOException {
+        try (MasterProbe master = MasterProbe.connect(clientEndpoint(), Duration.ofSeconds(1))) {
+            var servers = master.chunkservers().servers().stream()
+                    .map(Chunkserver::socketAddress)
+                    .toList();
+            for (var entry : TcpConnections.entries(
+                    each -> each.local().getAddress().equals(source) && servers.contains(each.remote()))) {
+                var _ = TcpConnections.reset(entry.connection());
             }
         }
     }
