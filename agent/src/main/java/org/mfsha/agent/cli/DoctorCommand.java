@@ -33,7 +33,10 @@ final class DoctorCommand extends AgentCommand {
     @Override
     public Integer call() throws CommandException {
         DoctorReport report = DoctorReport.of(checks(agent.configFile()));
-        out().print(json ? RecordJson.pretty(report.toMap()) + "\n" : report.text());
+        out().print(
+                        json
+                                ? RecordJson.pretty(report.toMap()) + "\n"
+                                : FileNames.addTo(report.text(), agent.configFile()));
         return report.worst()
                 .map(severity -> switch (severity) {
                     case CRITICAL -> ExitStatus.CRITICAL;

@@ -18,7 +18,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Adds paths and node names to the agent's warnings. The agent omits paths, because its status is public. */
 final class FileNames {
-    private static final Pattern FILE = Pattern.compile("inode ([0-9]{1,10}) \\(([0-9.]+)\\)");
+    private static final Pattern FILE = Pattern.compile("inode\\s+([0-9]{1,10})\\s+\\(([0-9.]+)\\)");
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private FileNames() {}

@@ -163,6 +163,13 @@ class FirstMonthLabTest {
 
         hosts.awaitReboot("m2", SWAP_DISKS);
         hosts.awaitReboot("m3", "true");
+        for (String name : Hosts.TRIO) {
+            awaitWrites(name);
+        }
+        awaitRedundancy();
+        assertThat(hosts.leader().orElseThrow().problems())
+                .allMatch(problem -> problem.id().equals("appends-at-risk"));
+        shell("m1", "mfsha switchover");
         assertHealthy("a power cut");
     }
 
@@ -183,8 +190,13 @@ class FirstMonthLabTest {
         for (String name : Hosts.TRIO) {
             awaitWrites(name);
         }
-        awaitStatus("m1", "(?s)Redundant: +yes(?!.*(Recovery:|no-voter-state))");
+        awaitRedundancy();
         assertThat(runner.alarms(after)).isEmpty();
+    }
+
+    /** The report of an old disk lasts for a minute. */
+    private void awaitRedundancy() throws Exception {
+        awaitStatus("m1", "(?s)Redundant: +yes(?!.*(Recovery:|no-voter-state))");
     }
 
     private void awaitStatus(String name, String regex) throws Exception {
