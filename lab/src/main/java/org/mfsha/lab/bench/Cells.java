@@ -81,7 +81,7 @@ final class Cells {
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 3, 1), "-3-copies"),
             converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 3, 0, false), "-3-chunkservers"),
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 1_000_000, false), "-1m"),
-converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 5_000_000, false), "-5m"),
+            converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 5_000_000, false), "-5m"),
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1, 1, 0, true), "-plain"),
             converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1, 1, 0, true), "-plain"),
             converged(new ConvergedTrial(ConvergedTrial.Event.SWITCHOVER, 2, 1, 1, 0, true), "-plain"));

@@ -87,8 +87,11 @@ class SecondSiteLabTest {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo("m2");
             lab.thaw(REMOTE, ProcessSelector.ALL);
 
+            // This pauses the appenders. A failback awaits the recovery, which they can prolong by keeping a lock.
+            workload.assertNothingLostSince(fault);
             lab.powerOn("m1");
             awaitLeader("m1");
+            workload.assertNothingLostSince(fault);
             assertThat(cluster.log("m2")).contains("failback: switching over to m1");
             mfsha("w1", 0, "member", "prefer", "m2");
             awaitLeader("m2");
