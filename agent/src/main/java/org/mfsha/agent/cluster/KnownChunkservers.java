@@ -8,14 +8,18 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.AddressRemap;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -41,6 +45,10 @@ public final class KnownChunkservers {
 
     @GuardedBy("this")
     private long listedAt;
+
+    /** For each disconnected chunkserver, when it was first listed as such. */
+    @GuardedBy("this")
+    private final Map<InetSocketAddress, Long> missedAt = new HashMap<>();
 
     /** Reads the settings about chunkservers from an mfsmaster.cfg. */
     public void configure(Path masterCfg) throws IOException {
@@ -71,6 +79,23 @@ public final class KnownChunkservers {
                 .distinct()
                 .collect(Collectors.toUnmodifiableMap(
                         server -> server, server -> earlier.getOrDefault(server, nextVersion)));
+        missedAt.keySet().retainAll(earlier.keySet());
+        missedAt.keySet().retainAll(absentSince.keySet());
+        for (InetSocketAddress server : absentSince.keySet()) {
+            missedAt.putIfAbsent(server, now);
+        }
+    }
+
+    /** Returns the endpoints that have been disconnected for so long that no write in progress can use them. */
+    public synchronized List<String> longAbsent(long now) {
+        List<String> endpoints = new ArrayList<>();
+        for (ChunkserverList.Chunkserver server : servers) {
+            long absence = listedAt - missedAt.getOrDefault(server.socketAddress(), listedAt);
+            if (now - listedAt < MAX_AGE && absence > TimeUnit.SECONDS.toNanos(InheritedState.MAX_WRITE_SECONDS)) {
+                endpoints.add(server.endpoint());
+            }
+        }
+        return endpoints;
     }
 
     /** Returns the latest list; empty if this node has never reached an mfsmaster. */

@@ -180,4 +180,21 @@ class LockedChunkLabTest extends TwoMountsTests {
         file.force(true);
         return file;
     }
+
+    /**
+     * The takeover must keep such a creation, as after the loss of a host with all roles. Only the proxy's REPAIR
+     * helps.
+     */
+    @Test
+    void writeCompletesPromptlyWhenChunkCreationIsLostAndAChunkserverCannotBeAsked() throws Exception {
+        String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
+                + " add rule ip fault cut tcp dport 9422 ip daddr "
+                + cluster.lab().host("cs2").address() + " drop";
+        try (FileChannel file =
+                FileChannel.open(first.resolve("unasked"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            assertThat(cluster.on(standby, "nft", rules).exit()).isZero();
+            dropCommandsToChunkservers();
+            assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "unasked", () -> write(file));
+        }
+    }
 }

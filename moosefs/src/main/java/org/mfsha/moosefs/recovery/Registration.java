@@ -69,7 +69,7 @@ public final class Registration {
      * The state of registration. Immutable. The flags from {@code writable} on never return to false.
      *
      * @param chunkserverAbsent whether any known chunkserver is disconnected, even one that is not awaited because it
-     *     is in maintenance or its host was lost
+     *     is in maintenance or its host was lost, but not one that {@link Registration#wasLongAbsent}
      * @param copiesRegistered the chunk copies registered with the master, counted up to each chunk's goal
      * @param copiesExpected the sum of the goals of all chunks
      * @param remaining the time remaining, estimated from the rate so far; empty if that would be unreliable
@@ -102,6 +102,7 @@ public final class Registration {
     private int connected;
     private int expected;
     private boolean absent = true;
+    private final Set<String> longAbsent = new HashSet<>();
 
     /**
      * Whether chunk copies are missing while a connected chunkserver reports no disks, which suggests that it is
@@ -155,7 +156,8 @@ public final class Registration {
         scanning = missing > 0
                 && list.unusable().stream()
                         .anyMatch(server -> server.connected() && !diskless.contains(server.endpoint()));
-        absent = connected < list.servers().size();
+        absent = list.servers().stream()
+                .anyMatch(server -> !server.connected() && !longAbsent.contains(server.endpoint()));
         if (connected > maxConnected) {
             maxConnected = connected;
             lastArrivalAt = now;
@@ -255,7 +257,7 @@ public final class Registration {
         }
         // No estimate is possible while a chunkserver is absent: its copies count as expected, but will not be
         // registered.
-        if (absent || stalledFor(now) >= ESTIMATE_LIFETIME) {
+        if (absent || !longAbsent.isEmpty() || stalledFor(now) >= ESTIMATE_LIFETIME) {
             return Optional.empty();
         }
         return firstCopies.flatMap(first -> chunks.filter(
@@ -267,5 +269,10 @@ public final class Registration {
                     return Duration.ofNanos(
                             (long) (nanosPerCopy * (latest.expectedCopies() - latest.registeredCopies())));
                 }));
+    }
+
+    /** Records a chunkserver that had left before any unfinished write began, and so cannot stall one. */
+    public void wasLongAbsent(String endpoint) {
+        longAbsent.add(endpoint);
     }
 }

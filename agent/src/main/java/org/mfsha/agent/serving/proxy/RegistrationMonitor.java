@@ -104,6 +104,7 @@ final class RegistrationMonitor {
     void run(Pacing pacing) throws InterruptedException {
         long startedAt = BootClock.nanos();
         var registration = new Registration(expectation, startedAt);
+        known.longAbsent(BootClock.nanos()).forEach(registration::wasLongAbsent);
         try {
             do {
                 if (duration.isEmpty()) {
