@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -29,5 +30,19 @@ final class KnownChunkserversTest {
 
         assertThat(known.absentSince(36 * SECOND)).isEmpty();
         assertThat(list(false, 50, 36)).containsExactly(50L);
+    }
+
+    @Test
+    void isLongAbsentOnlyAfterAnUninterruptedAbsenceOfMoreThanOneWrite() {
+        LongStream.rangeClosed(0, 81).forEach(second -> list(false, 10, second));
+        assertThat(known.longAbsent(90 * SECOND)).isEmpty();
+
+        list(false, 10, 82);
+        assertThat(known.longAbsent(90 * SECOND)).containsExactly("10.0.0.1:9422");
+        assertThat(known.longAbsent(112 * SECOND)).isEmpty();
+
+        list(true, 10, 83);
+        list(false, 10, 84);
+        assertThat(known.longAbsent(90 * SECOND)).isEmpty();
     }
 }

@@ -266,4 +266,12 @@ final class RegistrationTest {
 
         assertThat(sample(300, "++s", 600, false).finished()).isTrue();
     }
+
+    @Test
+    void chunkserverThatLeftLongAgoCannotStallAWrite() {
+        registration.wasLongAbsent("10.0.0.0:9422");
+
+        assertThat(sample(100, "-++", 0, true).chunkserverAbsent()).isFalse();
+        assertThat(sample(200, "--+", 0, true).chunkserverAbsent()).isTrue();
+    }
 }
