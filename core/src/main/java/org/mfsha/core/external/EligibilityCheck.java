@@ -36,6 +36,8 @@ final class EligibilityCheck {
         state.poll.ifPresent(poll -> poll.responses().forEach((node, timed) -> responses.put(node, timed.response())));
         responses.entrySet().removeIf(entry -> hasServedSince(entry.getKey(), entry.getValue(), responses.values()));
         responses.put(context.members.self(), context.poller.localResponse(0));
+        Map<NodeId, StatusResponse> received = Map.copyOf(responses);
+        responses.replaceAll((_, response) -> withoutDiscardedEpochs(response, received));
         chooseHistory(responses.values()).ifPresent(history -> {
             responses
                     .entrySet()
@@ -95,6 +97,27 @@ final class EligibilityCheck {
                 .flatMap(other -> other.accepted().last().stream())
                 .anyMatch(record -> record.leader().equals(node)
                         && record.epoch() > response.accepted().epoch());
+    }
+
+    /**
+     * Removes the last epochs of a reply's lineage if their entries no longer exist: their leader has joined another
+     * history, and no responding node has followed them. A history that ends with such an epoch cannot be continued.
+     */
+    private static StatusResponse withoutDiscardedEpochs(StatusResponse response, Map<NodeId, StatusResponse> all) {
+        Lineage lineage = response.accepted();
+        while (lineage.last().filter(last -> isDiscarded(last, all)).isPresent()) {
+            lineage = lineage.withoutLast();
+        }
+        return new StatusResponse(response.requestId(), lineage, response.resignation(), response.status());
+    }
+
+    private static boolean isDiscarded(EpochRecord record, Map<NodeId, StatusResponse> all) {
+        StatusResponse leader = all.get(record.leader());
+        return leader != null
+                && leader.accepted().epoch() > record.epoch()
+                && !leader.accepted().contains(record.epoch())
+                && all.values().stream()
+                        .noneMatch(other -> other.status().position().epoch() == record.epoch());
     }
 
     /**

@@ -287,6 +287,21 @@ final class ExternalCoordinatorTest extends ExternalClusterFixture {
         assertThat(check(B).accepted()).isFalse();
     }
 
+    @Test
+    void doesNotWaitForAnEpochWhoseLeaderHasJoinedAnotherHistory() {
+        var before = new EpochRecord(1, A, 50, EpochRecord.Reason.FIRST_START);
+        var discarded = new Lineage(List.of(before, new EpochRecord(2, C, 180, EpochRecord.Reason.LEASE_LOST)));
+        var later = new Lineage(List.of(before, new EpochRecord(3, B, 100, EpochRecord.Reason.LEASE_LOST)));
+        restart(A, discarded, 1, 180);
+        restart(B, later, 3, 110);
+        restart(C, later, 3, 110);
+
+        promote(B);
+        run(1_500);
+
+        assertThat(first(B, Action.StartServing.class)).isPresent();
+    }
+
     /** Node a has been unreachable since before it took over, so its last response predates its own epoch. */
     @Test
     void staleResponseDoesNotProveThatLaterEpochNeverServed() {
