@@ -19,6 +19,10 @@ public record Advice(Cluster cluster, String text) {
     /** Waits until there is no leader for the reason with this ID, and returns the first line of the host's status. */
     public static Advice forCluster(Cluster cluster, String host, String id) throws Exception {
         cluster.awaitStatus(host, "no leader because of " + id, status -> status.hasNoLeader(id));
+        return firstLine(cluster, host);
+    }
+
+    private static Advice firstLine(Cluster cluster, String host) throws Exception {
         return new Advice(
                 cluster,
                 cluster.mfsha(host, "status").output().lines().findFirst().orElseThrow());
@@ -31,6 +35,10 @@ public record Advice(Cluster cluster, String text) {
     public static Advice forNode(Cluster cluster, String host, String node, String id) throws Exception {
         Predicate<AgentStatus> blocked = status -> status.leader().isEmpty() && status.isNotReady(node, id);
         cluster.awaitStatus(host, "no leader, and that " + node + " is not ready because of " + id, blocked);
+        if (id.equals("awaiting-adoption")) {
+            // This state is expected, so the status lists no problem for it.
+            return firstLine(cluster, host);
+        }
         // The text of a reason can change between two requests, for example with the progress of a build.
         return Await.value("the advice for " + id + " in the output of mfsha status", Cluster.TIMEOUT, () -> {
             String output = cluster.mfsha(host, "status").output();
