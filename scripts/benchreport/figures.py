@@ -121,6 +121,11 @@ class Figures:
         """The median time from the fault until all chunk copies were registered."""
         return f"{seconds(middle(self._data.cell(name).values('registered_ms')))} s"
 
+    def large_site_wait(self, name):
+        """The slowest operation of the real mount beside the emulated ones."""
+        trials = self._data.cell(name).values("mfsha")
+        return f"{seconds(middle(max(trial['slowest_ms'].values()) for trial in trials))} s"
+
     def registration_rate(self, name):
         """Chunk copies per second without pacing, from the fault until the last copy was registered."""
         cell = self._data.cell(name)
