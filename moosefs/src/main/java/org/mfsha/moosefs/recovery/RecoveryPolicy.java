@@ -77,6 +77,9 @@ public final class RecoveryPolicy {
     /** The clients whose handover has started, but not finished. */
     private final Set<Client> leaving = new LinkedHashSet<>();
 
+    /** The clients that have been handed over, until they and mfsmaster have closed the old connection. */
+    private final Set<Client> closing = new LinkedHashSet<>();
+
     /**
      * Whether each session is read-only, according to the master's reply to its registration. Contains only the
      * sessions for which that reply differs from what {@link #isReadOnly} had assumed.
@@ -150,6 +153,7 @@ public final class RecoveryPolicy {
         clients.remove(client);
         staying.remove(client);
         leaving.remove(client);
+        closing.remove(client);
         resent.closed(client);
         long session = client.session();
         boolean wasLast = client.isRegistered()
@@ -291,7 +295,7 @@ public final class RecoveryPolicy {
             // A flood of connections must not stop the handover, so single clients leave despite a full backlog.
             // That must be rare: mfsmaster visits all locked files at each disconnection (flocklocks.c, 4.59).
             boolean overdue = now - releasedAt >= MAX_TICK.toNanos();
-            handOver(overdue ? HANDOVER_BACKLOG - 1 : HANDOVER_BACKLOG, now);
+            handOverMore(overdue ? 1 : 0, now);
         }
     }
 
@@ -426,8 +430,13 @@ public final class RecoveryPolicy {
      * @param backlog the number of connections in that backlog
      */
     public void handOver(int backlog, long now) {
-        if (backlog < HANDOVER_BACKLOG) {
-            release(HANDOVER_BACKLOG - backlog);
+        // A client appears in the backlog only when it has noticed the end of its old connection.
+        handOverMore(HANDOVER_BACKLOG - Math.max(backlog, closing.size()), now);
+    }
+
+    private void handOverMore(int count, long now) {
+        if (count > 0) {
+            release(count);
             releasedAt = now;
         }
         List.copyOf(leaving).forEach(client -> advanceHandover(client, now));
@@ -693,6 +702,7 @@ public final class RecoveryPolicy {
     private void advanceHandover(Client client, long now) {
         if (client.advanceHandover(now)) {
             leaving.remove(client);
+            closing.add(client);
             client.requests().forEach(request -> forget(request, now));
             locks.handedOver(client.session(), now);
             scheduler.handedOver(client.session(), now);

@@ -329,6 +329,13 @@ final class HandoverTest {
         assertThat(mounts).filteredOn(each -> each.handedOver).hasSize(room);
         mounts.getFirst().assertForwarded(ClientPackets.other(408, 1));
 
+        site.policy.handOver(0, site.now);
+        assertThat(mounts)
+                .as("before they have reacted")
+                .filteredOn(each -> each.handedOver)
+                .hasSize(room);
+
+        mounts.stream().filter(each -> each.handedOver).forEach(each -> site.policy.close(each.client, site.now));
         site.policy.handOver(room - 5, site.now);
         assertThat(mounts).filteredOn(each -> each.handedOver).hasSize(room + 5);
     }

@@ -109,14 +109,13 @@ final class WorkPerEventTest {
                             id,
                             ClientPackets.write(2, id),
                             ClientPackets.chunkLocationReply(Messages.WRITE_CHUNK, 2, id, 2)));
-            perMount("a handover", () -> {
-                policy.startHandover();
-                for (int left = size; left > 0; left -= RecoveryPolicy.HANDOVER_BACKLOG) {
-                    policy.handOver(0, scenario.now);
-                }
+            policy.startHandover();
+            each("a handover and a disconnection", turn -> {
+                policy.handOver(0, scenario.now);
+                Scenario.Mount newest = mounts.get(size + 1 - turn);
+                assertThat(newest.handedOver).isTrue();
+                policy.close(newest.client, scenario.now);
             });
-            assertThat(mounts.values()).allMatch(mount -> mount.handedOver);
-            each("a disconnection", id -> policy.close(mounts.get(id).client, scenario.now));
         }
 
         private void exchange(int id, Packet request, Packet reply) {
