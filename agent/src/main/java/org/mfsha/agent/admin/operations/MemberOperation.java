@@ -211,11 +211,12 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                             + "  ssh root@" + host + " systemctl enable --now mfsha\n"
                             + "Then run this command again" + ResultId.NO_HEARTBEAT.tag());
         }
-        if (members.wasMember(node.name())
-                && !voterTable.isEstablished(node)
-                && nonMembers.of(id).orElseThrow().incarnation() < IncarnationNumber.MIN_AFTER_PREDECESSORS) {
-            throw new OperationException(node.name() + " could not be distinguished from its old disk: run `mfsha"
-                    + " leave` and `mfsha join` on that host, or give it another name");
+        long incarnation = nonMembers.of(id).orElseThrow().incarnation();
+        if (!voterTable.isEstablished(node)
+                && !IncarnationNumber.isAcceptable(
+                        incarnation, members.wasMember(node.name()), System.currentTimeMillis())) {
+            throw new OperationException(node.name() + " could be confused with an old disk, because it has not joined"
+                    + " within the last day: check that host's clock, and run `mfsha leave` and `mfsha join` there");
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {
