@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.admin.operations.Maintenance;
@@ -57,13 +58,17 @@ import tools.jackson.jr.ob.JSON;
 final class CompatibilityTest {
     private static final String PREVIOUS = "0.4.0";
 
-    private final Path release =
-            Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases", PREVIOUS);
+    private static final String CURRENT = "0.5.0";
+    private static final Path RELEASES = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases");
+
+    static Stream<Path> supportedReleases() {
+        return Stream.of(PREVIOUS, CURRENT).map(RELEASES::resolve);
+    }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", PREVIOUS})
+    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", PREVIOUS, CURRENT})
     void readsArchiveAndKeyFileOfEveryRelease(String version, @TempDir Path directory) throws Exception {
-        Path stored = release.resolveSibling(version);
+        Path stored = RELEASES.resolve(version);
         Catalogue catalogue = Catalogue.ofNode(stored.resolve("data"));
         Path keyFile = Files.copy(stored.resolve("key.txt"), directory.resolve("mfsha.key"));
         Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
@@ -77,19 +82,21 @@ final class CompatibilityTest {
         }
     }
 
-    @Test
-    void acceptsConfigurationWithEveryKeyOfInternalElection() throws Exception {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void acceptsConfigurationWithEveryKeyOfInternalElection(Path release) throws Exception {
         Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
 
         assertThat(config.cluster().self().name()).isEqualTo("m1");
         assertThat(config.warnings())
                 .filteredOn(warning -> warning.message().contains("is ignored"))
-                .hasSize(2)
+                .hasSize(release.endsWith(PREVIOUS) ? 2 : 0)
                 .noneMatch(ConfigProblem::critical);
     }
 
-    @Test
-    void readsDataDirectory(@TempDir Path data) throws Exception {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void readsDataDirectory(Path release, @TempDir Path data) throws Exception {
         Path stored = release.resolve("data");
         try (Stream<Path> files = Files.walk(stored)) {
             for (Path file : files.toList()) {
@@ -136,8 +143,9 @@ final class CompatibilityTest {
         }
     }
 
-    @Test
-    void readsAndWritesAllMembersOfJsonOutput() throws IOException {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void readsAndWritesAllMembersOfJsonOutput(Path release) throws IOException {
         Object status = JSON.std.anyFrom(Files.readString(release.resolve("status.json")));
         Object history = JSON.std.anyFrom(Files.readString(release.resolve("history.json")));
 
@@ -151,7 +159,7 @@ final class CompatibilityTest {
                 .filter(id -> id.scope() != Scope.DOCTOR)
                 .map(id -> id.problem(""))
                 .toList();
-        List<String> known = new ArrayList<>(Files.readAllLines(release.resolve("problem-ids.txt")));
+        List<String> known = new ArrayList<>(Files.readAllLines(RELEASES.resolve(PREVIOUS, "problem-ids.txt")));
         known.retainAll(all.stream().map(problem -> problem.id().label()).toList());
 
         assertThat(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), all)
@@ -163,8 +171,9 @@ final class CompatibilityTest {
     }
 
     /** After an upgrade of the package, the new commands query the old agent. */
-    @Test
-    void readsRemovedProblemIdsAndListsThemInTheChangelog() throws IOException {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void readsRemovedProblemIdsAndListsThemInTheChangelog(Path release) throws IOException {
         String changelog = Files.readString(Path.of(System.getProperty("mfsha.root"), "CHANGELOG.md"));
         for (String id : Files.readAllLines(release.resolve("problem-ids.txt"))) {
             Problem problem = RecordJson.read(Problem.class, Map.of("id", id, "message", ""));
@@ -193,16 +202,18 @@ final class CompatibilityTest {
         }
     }
 
-    @Test
-    void keepsNamesAndTypesOfMetrics() throws IOException {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void keepsNamesAndTypesOfMetrics(Path release) throws IOException {
         assertThat(Metrics.ALL)
                 .map(metric -> "# TYPE " + metric.name() + " " + metric.kind())
                 .containsAll(Files.readAllLines(release.resolve("metrics.txt")));
     }
 
     /** The file has one message of each type per line, from {@code RandomPeerMessages}, in base64. */
-    @Test
-    void decodesPeerMessagesAndOnlyAppendsFields() throws IOException {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void decodesPeerMessagesAndOnlyAppendsFields(Path release) throws IOException {
         for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
             byte[] stored = Base64.getDecoder().decode(line);
 
@@ -211,8 +222,9 @@ final class CompatibilityTest {
     }
 
     /** The datagram is the first from m2 to m1, with the older of the two keys in the key file. */
-    @Test
-    void readsKeyFileAndAuthenticatesDatagram(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @MethodSource("supportedReleases")
+    void readsKeyFileAndAuthenticatesDatagram(Path release, @TempDir Path directory) throws Exception {
         Path keyFile = Files.copy(release.resolve("key.txt"), directory.resolve("mfsha.key"));
         Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
         byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));
