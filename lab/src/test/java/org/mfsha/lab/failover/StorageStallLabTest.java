@@ -128,16 +128,21 @@ class StorageStallLabTest {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void longStallOnAllNodesKillsNoMaster() throws Exception {
         List<Long> masters = masterPids(before.node(), standby);
-        whileStalledUnderLoad(List.of(standby, "w1", before.node()), () -> Thread.sleep(LONG_STALL));
-        cluster.awaitNoProblem(before.node(), "virtual-ip-unreachable"); // It could still cause a switchover.
+        List<Long> standbyMaster = masterPids(standby);
+        whileStalledUnderLoad(List.of(standby, "w1", before.node()), () -> {
+            Thread.sleep(LONG_STALL);
+            assertThat(masterPids(before.node(), standby)).containsAll(masters);
+        });
+        // The mounts have given up their connections, so a recovery must end the writes whose replies were lost.
+        cluster.awaitLeaderAbove(before.epoch());
         cluster.restoreSteadyState();
 
         assertThat(cluster.log(before.node()))
-                .contains("all clients are waiting")
+                .contains("all clients are waiting", "replies were lost", "switchover to " + standby)
                 .doesNotContain("killing mfsmaster");
         assertThat(watchdog.expired()).isEmpty();
-        assertThat(cluster.leader().epoch()).isEqualTo(before.epoch());
-        assertThat(masterPids(before.node(), standby)).containsAll(masters);
+        assertThat(cluster.leader().epoch()).isEqualTo(before.epoch() + 1);
+        assertThat(masterPids(standby)).containsAll(standbyMaster);
     }
 
     /** A switch that restarts can interrupt both the storage and the lease renewals. */

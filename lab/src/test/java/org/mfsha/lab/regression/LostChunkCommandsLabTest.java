@@ -297,7 +297,7 @@ class LostChunkCommandsLabTest {
 
         cluster.lab().switchover(Optional.empty());
 
-        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("unverified");
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("chunk operation", "RISK");
         operations.assertNothingLost("before");
     }
 
