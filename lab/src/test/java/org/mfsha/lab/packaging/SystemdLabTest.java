@@ -68,7 +68,7 @@ class SystemdLabTest {
         hosts.startPlainMooseFs();
         hosts.machine("w1").run("sh", "-ec", CREATE_FILES, System.getProperty("mfsha.files", "0"));
         var runner = new GuideRunner(hosts);
-        GuideDocument quickStart = GuideLabTest.GUIDE.getFirst();
+        GuideDocument quickStart = GuideDocument.quickStartWithWitness();
         for (Step step : quickStart.steps("Create the cluster")) {
             assertThat(runner.run(quickStart, step)).isEmpty();
         }
