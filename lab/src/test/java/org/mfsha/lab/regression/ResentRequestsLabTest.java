@@ -336,7 +336,7 @@ class ResentRequestsLabTest extends TwoMountsTests {
         Await.until(
                 "the standby to record the end of the recovery",
                 Cluster.TIMEOUT,
-                () -> cluster.mfsha(standby, "history")
+                () -> cluster.mfsha(standby, "history", "--verbose")
                         .output()
                         .matches("(?s).*epoch " + epoch + ", .*recovery completed.*"));
     }
