@@ -137,7 +137,9 @@ class LostClientLabTest extends RecoveryTests {
         String host = cluster.lab().host("client1").address();
         cluster.awaitProblem("w1", "appends-at-risk", host);
         assertThat(cluster.log(standby).lines()).anyMatch(line -> line.contains(name) && line.contains(host));
-        assertThat(cluster.mfsha("w1", "status").output()).doesNotContain("service");
+        // Only the command looks up the paths. The agent's own status is public.
+        assertThat(cluster.mfsha("w1", "status").output()).contains("/service");
+        assertThat(cluster.mfsha("w1", "status", "--json").output()).doesNotContain("service");
     }
 
     private static <T> Future<T> inBackground(Callable<T> call) {

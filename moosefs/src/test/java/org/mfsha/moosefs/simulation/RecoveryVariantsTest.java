@@ -48,7 +48,7 @@ final class RecoveryVariantsTest {
             # frozen chunkserver stalls the lock's owner. Search only seeds with Settings.chunkserverFaults = 90.
             RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 84468
             # A live owner's lock is not released.
-            InheritedLocks, expire, mayUnlock, true, SNAPSHOTS_DO_NOT_CHANGE, 445
+            InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, 445
             # A truncation waits for other mounts' caches.
             RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
             # A version is repaired only when that is safe.
