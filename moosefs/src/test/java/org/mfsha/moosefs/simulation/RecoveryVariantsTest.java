@@ -23,7 +23,7 @@ final class RecoveryVariantsTest {
             # An append waits at all.
             RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 2
             # An append waits for buffered writes.
-            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 21
+            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 55
             # An append waits for an inherited lock.
             RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
@@ -53,8 +53,9 @@ final class RecoveryVariantsTest {
             RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
             # A version is repaired only when that is safe.
             ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 1783
-            # The chunk jobs wait for the current copy.
-            ChunkJobPolicy, decide, isAtRisk, false, NO_REVERTED_CHUNK, 6795
+            # The chunk jobs wait for the current copy. This is rare too. Search only seeds with MooseFS 4, two
+            # chunkservers, goal 2 and Settings.chunkserverFaults = 90.
+            ChunkJobPolicy, decide, isAtRisk, false, NO_REVERTED_CHUNK, 34024
             # The handover waits for absent clients.
             RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 180
             """)
