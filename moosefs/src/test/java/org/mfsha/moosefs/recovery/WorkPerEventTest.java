@@ -109,7 +109,7 @@ final class WorkPerEventTest {
                             id,
                             ClientPackets.write(2, id),
                             ClientPackets.chunkLocationReply(Messages.WRITE_CHUNK, 2, id, 2)));
-            policy.startHandover();
+            steps.put("the start of the handover", StepCounter.count(policy::startHandover));
             each("a handover and a disconnection", turn -> {
                 policy.handOver(0, scenario.now);
                 Scenario.Mount newest = mounts.get(size + 1 - turn);
