@@ -9,8 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -44,7 +42,6 @@ public final class Members {
                     + " (run `mfsha member add` on another node)");
 
     private final Object fileLock = new Object();
-    private final Set<String> earlierNames = ConcurrentHashMap.newKeySet();
     private volatile Config config;
     private volatile MemberSet memberSet;
     private volatile Consumer<Config> listener = _ -> {};
@@ -87,7 +84,6 @@ public final class Members {
     /** Applies the membership of an epoch that this node has accepted. */
     public synchronized void onEpochAccepted(MemberSet accepted) {
         if (!accepted.equals(memberSet)) {
-            cluster().nodes().forEach(node -> earlierNames.add(node.name()));
             memberSet = accepted;
             config = withMembers(config, accepted);
             if (isRemoved()) {
@@ -154,11 +150,6 @@ public final class Members {
     public List<Problem> problems() {
         return Stream.concat(isRemoved() ? Stream.of(REMOVED) : Stream.of(), writeFailure.stream())
                 .toList();
-    }
-
-    /** Returns whether a node of this name has been a member since this agent started. */
-    public boolean wasMember(String name) {
-        return earlierNames.contains(name);
     }
 
     MemberSet accepted() {

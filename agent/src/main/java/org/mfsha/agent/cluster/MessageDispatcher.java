@@ -9,6 +9,8 @@ import java.util.function.Consumer;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.transport.Received;
+import org.mfsha.agent.storage.PeerIncarnations;
+import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.core.protocol.Message;
@@ -24,6 +26,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final PauseTracker pauses;
     private final KnownConnections connections;
     private final RecoveryTracker recoveries;
+    private final PeerIncarnations incarnations;
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
     private final PredecessorVotes votes = new PredecessorVotes();
@@ -46,11 +49,13 @@ public final class MessageDispatcher implements Consumer<Received> {
             PauseTracker pauses,
             KnownConnections connections,
             RecoveryTracker recoveries,
+            PeerIncarnations incarnations,
             SenderFilter filter) {
         this.peers = peers;
         this.pauses = pauses;
         this.connections = connections;
         this.recoveries = recoveries;
+        this.incarnations = incarnations;
         this.filter = filter;
     }
 
@@ -143,6 +148,10 @@ public final class MessageDispatcher implements Consumer<Received> {
                 }
                 case PeerMessage.VoterReport report -> {
                     health.voters().accept(from.name(), report);
+                    if (report.established() && incarnations.raise(from.name(), received.incarnation())) {
+                        // A slow disk must not delay the renewals of the lease.
+                        Workers.start("mfsha-peer-sessions", incarnations::save);
+                    }
                     deletions.ifPresent(record -> record.reported(from.name(), report.recordsDeletions()));
                 }
                 case PeerMessage.Deletions message -> {

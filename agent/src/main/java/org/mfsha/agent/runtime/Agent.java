@@ -49,6 +49,7 @@ import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
 import org.mfsha.agent.storage.IncarnationNumber;
 import org.mfsha.agent.storage.InstanceLock;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.Membership;
@@ -123,7 +124,8 @@ public final class Agent implements AutoCloseable {
         var peerFilter = new PeerFilter(config, settings, members);
         var peers = new PeerTable();
         var recoveries = new RecoveryTracker();
-        this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, peerFilter);
+        var incarnations = new PeerIncarnations(dataPath);
+        this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, incarnations, peerFilter);
         var network = new Network(members, peerFilter, keys, incarnation, dispatcher);
         var deletions = new DeletionProtocol(
                 new DeletionEnvironment(members, view, network),
@@ -195,7 +197,7 @@ public final class Agent implements AutoCloseable {
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
         this.status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
-        operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters());
+        operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
         members.setListener(this::membersChanged);
     }

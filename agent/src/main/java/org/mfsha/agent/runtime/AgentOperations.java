@@ -40,6 +40,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.serving.ReplayBarrier;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
@@ -114,7 +115,12 @@ final class AgentOperations {
      *
      * @param nonMembers the nodes that send heartbeats but are not cluster members
      */
-    void addRouted(PauseTracker pauses, PeerFilter peerFilter, PeerTable nonMembers, VoterTable voters) {
+    void addRouted(
+            PauseTracker pauses,
+            PeerFilter peerFilter,
+            PeerTable nonMembers,
+            VoterTable voters,
+            PeerIncarnations incarnations) {
         CoreClient core = cluster.core();
         Members members = cluster.members();
 
@@ -126,7 +132,7 @@ final class AgentOperations {
                 new MaintenanceOperation(
                         members::cluster, node.maintenance(), node.dissolution(), core, switchover, node.hooks()));
         var member = new MemberOperation(
-                members, peerFilter, status::risks, nonMembers, core, voters, cluster.network()::send);
+                members, peerFilter, status::risks, nonMembers, core, voters, incarnations, cluster.network()::send);
         router.add(Api.MEMBER_ADD, member);
         router.add(Api.MEMBER_REMOVE, member);
         router.add(Api.MEMBER_PREFER, member);

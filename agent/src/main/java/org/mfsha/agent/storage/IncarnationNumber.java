@@ -10,11 +10,6 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /** Allocates the incarnation number, a persistent counter that increases with every start of the agent. */
 public final class IncarnationNumber {
-    /** Only a node that {@link #startAfterPredecessors} has prepared reaches this number. */
-    private static final long MIN_AFTER_PREDECESSORS = 1_000_000_000_000L;
-
-    private static final long MAX_AGE_MILLIS = 24 * 3_600_000L;
-
     private static final String FILE = "session";
 
     private static final String JOINED = "joined";
@@ -29,17 +24,6 @@ public final class IncarnationNumber {
         Files.setPosixFilePermissions(
                 ProtectedPaths.createDirectories(dataPath), PosixFilePermissions.fromString("rwxr-x---"));
         DurableFile.write(dataPath.resolve(JOINED), List.of(Long.toString(System.currentTimeMillis())));
-    }
-
-    /**
-     * Returns whether a new node with this number may be added. A number from a wrong clock could be lower than that of
-     * an earlier node of the same name, or higher than that of a later one.
-     *
-     * @param hasPredecessor whether the name is known to have been used before
-     * @param nowMillis the leader's wall clock
-     */
-    public static boolean isAcceptable(long number, boolean hasPredecessor, long nowMillis) {
-        return number < MIN_AFTER_PREDECESSORS ? !hasPredecessor : Math.abs(nowMillis - number) <= MAX_AGE_MILLIS;
     }
 
     /** Returns whether no incarnation number has been allocated yet. */

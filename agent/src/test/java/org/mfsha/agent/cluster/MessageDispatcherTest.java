@@ -3,18 +3,21 @@ package org.mfsha.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.Received;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
@@ -29,22 +32,27 @@ final class MessageDispatcherTest {
     private final PeerTable peers = new PeerTable();
     private final KnownConnections connections = new KnownConnections();
     private final PauseTracker pauses = new PauseTracker(Optional::empty);
-    private final MessageDispatcher dispatcher = new MessageDispatcher(
-            peers, pauses, connections, new RecoveryTracker(), new MessageDispatcher.SenderFilter() {
-                @Override
-                public boolean contains(NodeId node) {
-                    return senderIsMember;
-                }
-
-                @Override
-                public boolean acceptsFrom(NodeId node, long settingsHash) {
-                    return settingsHash == 7;
-                }
-            });
     private final List<Event> coreEvents = new ArrayList<>();
+    private MessageDispatcher dispatcher;
+
+    @TempDir
+    private Path directory;
 
     @BeforeEach
     void listen() {
+        var filter = new MessageDispatcher.SenderFilter() {
+            @Override
+            public boolean contains(NodeId node) {
+                return senderIsMember;
+            }
+
+            @Override
+            public boolean acceptsFrom(NodeId node, long settingsHash) {
+                return settingsHash == 7;
+            }
+        };
+        dispatcher = new MessageDispatcher(
+                peers, pauses, connections, new RecoveryTracker(), new PeerIncarnations(directory), filter);
         dispatcher.setElectionListener(coreEvents::add);
     }
 

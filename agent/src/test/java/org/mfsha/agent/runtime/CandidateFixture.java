@@ -60,6 +60,7 @@ import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.MemberSet;
@@ -391,7 +392,12 @@ final class CandidateFixture implements AutoCloseable {
         var peers = new PeerTable();
         peers.recordLeaderClock(1, System.currentTimeMillis());
         var dispatcher = new MessageDispatcher(
-                peers, new PauseTracker(Optional::empty), knownConnections, new RecoveryTracker(), filter);
+                peers,
+                new PauseTracker(Optional::empty),
+                knownConnections,
+                new RecoveryTracker(),
+                new PeerIncarnations(config.local().dataPath()),
+                filter);
         var network =
                 new Network(members, filter, KeyRing.of(new ClusterKey(new byte[ClusterKey.BYTES])), 1, dispatcher);
         var view = new CurrentView(Views.idle(ReplicaStatus.EMPTY));

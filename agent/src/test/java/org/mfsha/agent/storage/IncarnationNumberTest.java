@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,19 +28,6 @@ final class IncarnationNumberTest {
         Files.writeString(directory.resolve("session"), "0\n");
 
         assertThatThrownBy(() -> IncarnationNumber.next(directory)).isInstanceOf(IOException.class);
-    }
-
-    @Test
-    void acceptsAReplacementOnlyIfItHasJoinedWithACorrectClock() {
-        long joined = 1_800_000_000_000L;
-        long now = joined + Duration.ofHours(1).toMillis();
-        long twoDays = Duration.ofDays(2).toMillis();
-
-        assertThat(IncarnationNumber.isAcceptable(joined, true, now)).isTrue();
-        assertThat(IncarnationNumber.isAcceptable(joined - twoDays, false, now)).isFalse();
-        assertThat(IncarnationNumber.isAcceptable(joined + twoDays, false, now)).isFalse();
-        assertThat(IncarnationNumber.isAcceptable(1, true, now)).isFalse();
-        assertThat(IncarnationNumber.isAcceptable(1, false, now)).isTrue();
     }
 
     @Test

@@ -140,6 +140,7 @@ class FirstMonthLabTest {
         awaitWrites("m3");
         awaitStatus("m1", "(?s)appends-at-risk.*/app/m1.log \\(inode \\d+, open on m2\\)");
 
+        assertThat(shell("m1", "cat /var/lib/mfsha/peer-sessions")).containsPattern("m2 \\d{13}");
         hosts.awaitReboot("m2", REINSTALL);
         run(
                 TROUBLESHOOTING,

@@ -27,7 +27,7 @@ import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.ResultId;
-import org.mfsha.agent.storage.IncarnationNumber;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
@@ -50,6 +50,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
     private final PeerTable nonMembers;
     private final CoreClient core;
     private final VoterTable voterTable;
+    private final PeerIncarnations incarnations;
     private final BiConsumer<NodeId, Message> send;
 
     /** @param nonMembers the nodes that send heartbeats but are not cluster members */
@@ -60,6 +61,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             PeerTable nonMembers,
             CoreClient core,
             VoterTable voterTable,
+            PeerIncarnations incarnations,
             BiConsumer<NodeId, Message> send) {
         this.members = members;
         this.peerFilter = peerFilter;
@@ -67,6 +69,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         this.nonMembers = nonMembers;
         this.core = core;
         this.voterTable = voterTable;
+        this.incarnations = incarnations;
         this.send = send;
     }
 
@@ -201,22 +204,22 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 nonMembers.of(id).filter(PeerTable.LastSeen::isReachable).map(PeerTable.LastSeen::status);
         if (status.isEmpty()) {
             String host = Addresses.format(node.addresses().primary());
-            throw new OperationException(
-                    "no heartbeat received from " + node + ". Set up that host as a node and start its agent first:\n"
-                            + "  mfsha invite --for " + node
-                            + (node.kind() == NodeKind.CANDIDATE
-                                    ? ""
-                                    : " --" + node.kind().label())
-                            + " | ssh root@" + host + " mfsha join\n"
-                            + "  ssh root@" + host + " systemctl enable --now mfsha\n"
-                            + "Then run this command again" + ResultId.NO_HEARTBEAT.tag());
+            throw new OperationException("no heartbeat received from " + node
+                    + ". Set up that host as a node and start its agent first:\n"
+                    + "  mfsha invite --for " + node
+                    + (node.kind() == NodeKind.CANDIDATE
+                            ? ""
+                            : " --" + node.kind().label())
+                    + " | ssh root@" + host + " mfsha join\n"
+                    + "  ssh root@" + host + " systemctl enable --now mfsha\n"
+                    + "Then run this command again. If that agent is already running and replaces a node, check its"
+                    + " clock, and start again with `mfsha leave` or another name" + ResultId.NO_HEARTBEAT.tag());
         }
         long incarnation = nonMembers.of(id).orElseThrow().incarnation();
-        if (!voterTable.isEstablished(node)
-                && !IncarnationNumber.isAcceptable(
-                        incarnation, members.wasMember(node.name()), System.currentTimeMillis())) {
-            throw new OperationException(node.name() + " could be confused with an old disk, because it has not joined"
-                    + " within the last day: check that host's clock, and run `mfsha leave` and `mfsha join` there");
+        if (!incarnations.isNewest(node.name(), incarnation, voterTable.isEstablished(node))) {
+            throw new OperationException(
+                    node.name() + " could be confused with another disk that had its name: check that"
+                            + " host's clock and run `mfsha leave` and `mfsha join` there, or give it another name");
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {

@@ -37,6 +37,7 @@ import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.core.MemberSet;
 import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
@@ -95,6 +96,7 @@ final class MemberOperationTest {
                 nonMembers,
                 new CoreClient(new EventQueue(), new CurrentView(view)),
                 new VoterTable(),
+                new PeerIncarnations(directory),
                 (_, _) -> {});
     }
 
@@ -142,6 +144,16 @@ final class MemberOperationTest {
     void addingExistingMemberIsIdempotent() throws OperationException {
         assertThat(operation(Views.leading(LeaderStage.SERVING)).run(add("m2", "127.0.0.3"), Caller.LOCAL))
                 .isEqualTo("m2 is already a member of the cluster: m1, m2, self");
+    }
+
+    @Test
+    void refusesAReplacementThatCountsFromBelowItsPredecessor() {
+        var beforeRestart = new PeerIncarnations(directory);
+        beforeRestart.raise("m3", 5_000);
+        beforeRestart.save();
+        nonMembers.accept(NEW, 4_000, PeerStatuses.of(Role.REBUILDING, START), true);
+
+        assertRefused(add("m3", "127.0.0.9"), "could be confused with another disk");
     }
 
     @Test

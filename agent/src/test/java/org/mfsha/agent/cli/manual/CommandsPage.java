@@ -75,7 +75,7 @@ public final class CommandsPage {
                                 + "this node and only in its current state, so do not copy it to another node or "
                                 + "restore it from a backup or snapshot")
                 .item(
-                        "DATA_PATH/voter-state, in-sync, election-settings, session, last-boot",
+                        "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
