@@ -261,10 +261,16 @@ public final class Cluster implements AutoCloseable {
     }
 
     public void awaitLog(String host, String text) throws IOException, InterruptedException, TimeoutException {
+        awaitLog(host, 0, text);
+    }
+
+    /** Ignores the first {@code offset} characters of the log. */
+    public void awaitLog(String host, int offset, String text)
+            throws IOException, InterruptedException, TimeoutException {
         Await.until(
                 "\"" + text + "\" in the log of " + host,
                 TIMEOUT,
-                () -> log(host).contains(text));
+                () -> log(host).indexOf(text, offset) >= 0);
     }
 
     /** Sets a key in an agent's configuration file. The agent reads it at its next start. */

@@ -79,6 +79,27 @@ class FirewallLabTest extends SharedClusterTests {
     }
 
     @Test
+    void resumedLeaderSendsNoTickleOnLiveConnections() throws Exception {
+        cluster.stopAgent(standby);
+        workload.awaitProgress();
+        String before = ticklesReceived();
+        int logOffset = cluster.log(leader).length();
+
+        cluster.lab().freeze("w1", ProcessSelector.AGENT);
+        cluster.awaitLog(leader, logOffset, "guard: suspended");
+        cluster.lab().thaw("w1", ProcessSelector.AGENT);
+        cluster.awaitLog(leader, logOffset, "announced virtual IP");
+        workload.awaitProgress();
+
+        assertThat(ticklesReceived()).contains("TCPSYNChallenge").isEqualTo(before);
+    }
+
+    /** The kernel counts each SYN that arrives on an established connection (RFC 5961, 4). */
+    private String ticklesReceived() throws Exception {
+        return cluster.on("cs1", "nstat", "-asz", "TcpExtTCPSYNChallenge").output();
+    }
+
+    @Test
     void clientsContinueAfterSwitchover() throws Exception {
         long startNanos = System.nanoTime();
         cluster.lab().agent(leader).switchover(Optional.empty());

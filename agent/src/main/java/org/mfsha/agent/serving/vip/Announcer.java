@@ -58,6 +58,13 @@ final class Announcer {
     /** The connections that this node has tickled since it started to serve. */
     private volatile List<ClientConnection> tickled = List.of();
 
+    /**
+     * The connections that this host had at the last announcement, as it does after a suspension. They get no tickle. After a reload
+     * of a firewall, connection tracking learns the sequence numbers from the next segment (nf_conntrack_proto.c,
+     * nf_ct_tcp_fixup). If that is a tickle, the firewall drops all real segments as invalid.
+     */
+    private volatile Set<ClientConnection> live = Set.of();
+
     Announcer(List<VirtualIpConfig> configs, int clientPort, KnownConnections knownConnections) {
         this.configs = configs;
         this.clientPort = clientPort;
@@ -65,7 +72,7 @@ final class Announcer {
     }
 
     /** Implements {@link VirtualIp#announce}. */
-    void announce() {
+    void announce(Set<ClientConnection> established) {
         CountDownLatch cancelled = replaceTask();
         try {
             if (!isAssignedLocally()) {
@@ -84,17 +91,24 @@ final class Announcer {
                 .sorted(Comparator.comparing(connection -> connection.port() == clientPort)) // Chunkservers come first.
                 .toList();
         tickled = connections;
+        live = established;
         List<ClientConnection> first = connections.stream().limit(BATCH).toList();
         announceOnce(first);
         LOG.log(
                 Level.INFO,
                 "announced virtual IP {0} and sent tickle ACKs to {1} connections",
                 VirtualIpConfig.format(configs),
-                connections.size());
+                stale(connections).size());
         Workers.startVirtual("announce", () -> repeatAnnouncement(first, cancelled));
         if (connections.size() > BATCH) {
             Workers.start("tickle", () -> tickleOnce(connections.subList(BATCH, connections.size()), cancelled));
         }
+    }
+
+    private List<ClientConnection> stale(List<ClientConnection> connections) {
+        return connections.stream()
+                .filter(connection -> !live.contains(connection))
+                .toList();
     }
 
     /** A mount that misses its tickle is reset when it sends its next keep-alive, or retransmits one. */
@@ -103,7 +117,7 @@ final class Announcer {
             for (int from = 0;
                     from < connections.size() && !cancelled.await(BATCH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
                     from += BATCH) {
-                tickle(connections.subList(from, Math.min(connections.size(), from + BATCH)));
+                tickle(stale(connections.subList(from, Math.min(connections.size(), from + BATCH))));
             }
             // By then, the tickles have filled the ARP cache.
             if (!cancelled.await(1, TimeUnit.SECONDS) && isAssignedLocally()) {
@@ -186,7 +200,7 @@ final class Announcer {
 
     private void announceOnce(List<ClientConnection> connections) {
         announceToNeighbours(connections);
-        tickle(connections);
+        tickle(stale(connections));
     }
 
     /**

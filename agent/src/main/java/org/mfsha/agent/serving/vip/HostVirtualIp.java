@@ -12,6 +12,7 @@ import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -164,7 +165,16 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public void announce() {
-        announcer.announce();
+        announcer.announce(liveConnections());
+    }
+
+    private Set<ClientConnection> liveConnections() {
+        try {
+            return new HashSet<>(scanConnections(ports.all()));
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not list the connections to the virtual IP", e);
+            return Set.of();
+        }
     }
 
     @Override
@@ -279,6 +289,7 @@ final class HostVirtualIp implements VirtualIp {
     public void warmUp() throws IOException {
         InetSocketAddress discard = new InetSocketAddress(InetAddress.getLoopbackAddress(), DISCARD_PORT);
         TcpTickle.send(discard, discard);
+        var _ = liveConnections();
     }
 
     @Override
