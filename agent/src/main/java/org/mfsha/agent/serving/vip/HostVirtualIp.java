@@ -70,6 +70,9 @@ final class HostVirtualIp implements VirtualIp {
 
     private volatile ConnectionCache cachedConnections = new ConnectionCache("", List.of(), List.of(), 0);
 
+    /** The connections of an adopted mfsmaster. They stay established until the kernel has freed its memory. */
+    private volatile List<ClientConnection> orphaned = List.of();
+
     /**
      * The cached result of a connection scan.
      *
@@ -170,7 +173,9 @@ final class HostVirtualIp implements VirtualIp {
 
     private Set<ClientConnection> liveConnections() {
         try {
-            return new HashSet<>(scanConnections(ports.all()));
+            var live = new HashSet<>(scanConnections(ports.all()));
+            orphaned.forEach(live::remove);
+            return live;
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the connections to the virtual IP", e);
             return Set.of();
@@ -468,7 +473,8 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public synchronized void blockClientsUntilTakeover(List<ClientConnection> orphaned) throws IOException {
+    public synchronized void blockClientsUntilTakeover(List<ClientConnection> connections) throws IOException {
+        orphaned = connections;
         firewall.resetOrphaned(peers(orphaned));
         selection = readyToServe().withBlocked(true);
         firewall.apply(selection.rules());
