@@ -152,7 +152,8 @@ public final class Members {
                 .toList();
     }
 
-    MemberSet accepted() {
+    /** Returns the membership of the latest accepted epoch. */
+    public MemberSet accepted() {
         return memberSet;
     }
 

@@ -117,7 +117,7 @@ final class ConfigChecks {
         if (nodes.size() < 3) {
             String message = "a cluster with " + nodes.size()
                     + " voter(s) cannot tolerate any failure because the quorum requires all of them";
-            String remedy = "add a witness, for example on a chunkserver host";
+            String remedy = "add a candidate, or add a witness, for example on a chunkserver host";
             warnings.add(settings.problem(Key.WITNESSES, message, remedy));
         } else if (nodes.size() % 2 == 0) {
             String message = nodes.size() + " voters tolerate no more failures than " + (nodes.size() - 1);

@@ -11,13 +11,13 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Remembers the highest {@link IncarnationNumber} of each peer that has accepted an epoch, also after its removal.
- * Agents recognize the old disk of a replaced node by its lower number, so the leader must not add a replacement that
- * counts from below, as it does if its clock was wrong. Thread-safe.
+ * Agents recognize the old disk of a replaced node by its lower number. The leader must therefore not add a replacement whose
+ * number is lower still, which happens if either host's clock was wrong. Thread-safe.
  */
 public final class PeerIncarnations {
     private static final Logger LOG = System.getLogger(PeerIncarnations.class.getName());
 
-    /** The number of further starts of an old disk that a replacement must at least allow for. */
+    /** A replacement's number must be this much higher, because the old disk may start again. */
     private static final long UNSEEN_STARTS = 1_000;
 
     private final Path file;

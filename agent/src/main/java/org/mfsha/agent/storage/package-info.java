@@ -3,7 +3,9 @@
  * <pre>
  * DATA_PATH/voter-state         this node's promised and accepted epochs; fsynced before it replies
  * DATA_PATH/election-settings   the election settings that this node last used
- * DATA_PATH/incarnation             the incarnation number of the current agent process
+ * DATA_PATH/session             the incarnation number of the current agent process
+ * DATA_PATH/joined              the number after which this node's incarnations start
+ * DATA_PATH/peer-sessions       the highest incarnation number of each other node
  * DATA_PATH/last-boot           shows whether the host went down while the agent was running
  * DATA_PATH/final-position      the end of the log when the agent last shut down as the leader
  * DATA_PATH/replicas/N/         one directory per replica, never shared with an earlier term as leader:

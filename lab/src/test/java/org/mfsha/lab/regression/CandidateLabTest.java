@@ -19,6 +19,7 @@ import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.failover.SharedClusterTests;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Tests that a candidate does not become the leader if it has no metadata, has another cluster's metadata, or runs an
@@ -94,6 +95,18 @@ class CandidateLabTest extends SharedClusterTests {
                 .contains("promised 0\n");
         assertThat(cluster.mfsha("m2", "member", "remove", "m1").output()).contains("m1 is now removed");
         String member = "m1@" + cluster.lab().host("m1").address();
+        Await.until(
+                "the empty disk to be refused",
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha("m2", "member", "add", member).output().contains("could be confused"));
+
+        cluster.lab().powerOff("m1");
+        wipeData("m1");
+        // This is the file that `mfsha join` writes.
+        DurableFile.write(
+                Files.createDirectories(cluster.lab().host("m1").var("mfsha")).resolve("joined"),
+                List.of(Long.toString(System.currentTimeMillis())));
+        cluster.lab().powerOn("m1");
         Await.until(
                 "m1 to be added",
                 Cluster.TIMEOUT,

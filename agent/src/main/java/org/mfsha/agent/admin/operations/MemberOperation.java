@@ -43,6 +43,8 @@ import org.mfsha.linux.BootClock;
 public final class MemberOperation implements RoutedOperation<Api.MemberChange, String> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RESEND_INTERVAL = Duration.ofMillis(100);
+    private static final String REJOIN =
+            "check its clock and run `mfsha leave` and `mfsha join` on its host, or give it a new name";
 
     private final Members members;
     private final PeerFilter peerFilter;
@@ -212,14 +214,13 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                             : " --" + node.kind().label())
                     + " | ssh root@" + host + " mfsha join\n"
                     + "  ssh root@" + host + " systemctl enable --now mfsha\n"
-                    + "Then run this command again. If that agent is already running and replaces a node, check its"
-                    + " clock, and start again with `mfsha leave` or another name" + ResultId.NO_HEARTBEAT.tag());
+                    + "Then run this command again. If that agent already runs under a reused name, "
+                    + REJOIN + ResultId.NO_HEARTBEAT.tag());
         }
         long incarnation = nonMembers.of(id).orElseThrow().incarnation();
         if (!incarnations.isNewest(node.name(), incarnation, voterTable.isEstablished(node))) {
             throw new OperationException(
-                    node.name() + " could be confused with another disk that had its name: check that"
-                            + " host's clock and run `mfsha leave` and `mfsha join` there, or give it another name");
+                    node.name() + " could be confused with another disk that had its name: " + REJOIN);
         }
         Role role = status.get().role();
         if (role == Role.SUPERSEDED) {
@@ -257,6 +258,11 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         if (!lost.isEmpty()) {
             throw new OperationException("without " + node.name() + ", " + Risk.describe(lost)
                     + ": add another node first, and wait until all nodes are ready");
+        }
+        // This leader may never have heard from the node, but must remember that its name was in use.
+        long first = members.accepted().firstIncarnationOf(new NodeId(node.name()));
+        if (!dryRun && incarnations.raise(node.name(), Math.max(1, first))) {
+            incarnations.save();
         }
         return changeMembership(after, node.name(), "removed", dryRun, progress)
                 + (dryRun ? "" : ". If it will not be added again, run `mfsha leave` on its host");
