@@ -21,23 +21,17 @@ final class AnsibleStepDownIT {
     private Path directory;
 
     @ParameterizedTest
-    @CsvSource({
-        "'',                              true,  step-down",
-        "[--agent-only] [--allow-outage], false, step-down --agent-only",
-        "[--agent-only] [--allow-outage], true,  step-down --agent-only --allow-outage"
-    })
-    void passesOnlyOptionsThatTheInstalledReleaseKnows(String help, boolean allowOutage, String expected)
-            throws Exception {
+    @CsvSource({"false, step-down --agent-only", "true, step-down --agent-only --allow-outage"})
+    void allowsAnOutageOnlyOnRequest(boolean allowOutage, String expected) throws Exception {
         Path calls = directory.resolve("calls");
         // The step-down fails, so that the role does not go on to restart a service of this host.
         Path program = Files.writeString(directory.resolve("mfsha"), """
                 #!/bin/sh
                 case "$*" in
                     reload) echo '[restart-required:HTTP_PORT]' >&2; exit 1 ;;
-                    'step-down --help') echo 'Usage: mfsha step-down %s' ;;
                     *) echo "$*" >>'%s'; exit 1 ;;
                 esac
-                """.formatted(help, calls));
+                """.formatted(calls));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
         Path playbook = Files.writeString(directory.resolve("playbook.yml"), """
                 - hosts: localhost
