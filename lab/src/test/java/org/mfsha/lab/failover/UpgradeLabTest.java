@@ -250,7 +250,8 @@ class UpgradeLabTest {
     /** Makes the leader save its metadata, as it does every hour. */
     private void saveMetadata(String leader) throws Exception {
         Path replicas = cluster.lab().host(leader).var("mfsha").resolve("replicas");
-        String before = listCheckpoints(replicas);
+        Commands.Result before = listCheckpoints(replicas);
+        assertThat(before.exit()).as(before.output()).isZero();
         Commands.run(cluster.lab()
                 .host(leader)
                 .namespace()
@@ -263,14 +264,15 @@ class UpgradeLabTest {
                         "-s",
                         "-H",
                         cluster.lab().host(leader).address())));
-        Await.until(
-                "the leader to save its metadata",
-                TIMEOUT,
-                () -> !listCheckpoints(replicas).equals(before));
+        Await.until("the leader to save its metadata", TIMEOUT, () -> {
+            // The file is missing between mfsmaster's two renames (metadata.c, meta_storeall).
+            Commands.Result listed = listCheckpoints(replicas);
+            return listed.exit() == 0 && !listed.equals(before);
+        });
     }
 
-    private static String listCheckpoints(Path replicas) throws IOException, InterruptedException {
-        return Commands.run("sh", "-c", "ls -i --full-time " + replicas + "/*/metadata.mfs.back");
+    private static Commands.Result listCheckpoints(Path replicas) throws IOException, InterruptedException {
+        return Commands.tryRun(List.of("sh", "-c", "ls -i --full-time " + replicas + "/*/metadata.mfs.back"));
     }
 
     /** Deletes the standby's replicas, so that it builds a new one from the leader's latest checkpoint. */
