@@ -11,8 +11,8 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Remembers the highest {@link IncarnationNumber} of each peer that has accepted an epoch, also after its removal.
- * Agents recognize the old disk of a replaced node by its lower number. The leader must therefore not add a replacement whose
- * number is lower still, which happens if either host's clock was wrong. Thread-safe.
+ * Agents recognize the old disk of a replaced node by its lower number. The leader must therefore not add a replacement
+ * whose number is lower still, which happens if either host's clock was wrong. Thread-safe.
  */
 public final class PeerIncarnations {
     private static final Logger LOG = System.getLogger(PeerIncarnations.class.getName());

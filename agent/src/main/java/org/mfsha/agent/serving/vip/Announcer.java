@@ -59,9 +59,9 @@ final class Announcer {
     private volatile List<ClientConnection> tickled = List.of();
 
     /**
-     * The connections that worked at the last announcement, such as those that have survived a suspension. They get no tickle. After a reload
-     * of a firewall, connection tracking learns the sequence numbers from the next segment (nf_conntrack_proto.c,
-     * nf_ct_tcp_fixup). If that is a tickle, the firewall can drop all real segments as invalid.
+     * The connections that worked at the last announcement, such as those that have survived a suspension. They get no
+     * tickle. After a reload of a firewall, connection tracking learns the sequence numbers from the next segment
+     * (nf_conntrack_proto.c, nf_ct_tcp_fixup). If that is a tickle, the firewall can drop all real segments as invalid.
      */
     private volatile Set<ClientConnection> live = Set.of();
 
