@@ -69,6 +69,7 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
         return WHITESPACE
                 .matcher(NUMBER.matcher(SIZE.matcher(text).replaceAll("0 B"))
                         .replaceAll("0")
+                        .replace("0 to replay", "0 entries")
                         .replaceAll("0 (s|min) ago", "0 ms ago"))
                 .replaceAll(" ")
                 .strip();
