@@ -12,27 +12,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.system.Commands;
 
 /** Runs {@code scripts/test affected} in a small repository with two parts. */
-class AffectedPartsIT {
+class AffectedPartsTest {
     private static final String AGENT = "agent/src/main/java/org/mfsha/agent/";
+    private static final Path CHECKOUT = Path.of(System.getProperty("mfsha.root"));
     private static final String LONG = "@Tag(\"long\") ";
+    private static final String COMMIT =
+            "git add . && git -c user.name=a -c user.email=a@b commit -q --no-gpg-sign -m change";
+    private static final String PARTS = """
+            [first]
+            paths = agent.serving
+            classes = FirstTest
+            [second]
+            paths = docs/guide.md
+            classes = SecondTest
+            """;
 
     @TempDir
     private Path root;
 
     @BeforeEach
     void createRepository() throws Exception {
-        write("scripts/test", Files.readString(Path.of(System.getProperty("mfsha.root"), "scripts/test")));
-        write(".ci/test-parts", """
-                [first]
-                paths = agent.serving
-                classes = FirstTest
-                [second]
-                paths = docs/guide.md
-                classes = SecondTest
-                """);
+        write("scripts/test", Files.readString(CHECKOUT.resolve("scripts/test")));
+        write(".ci/test-parts", PARTS);
         write("agent/pom.xml", "");
         write("lab/pom.xml", "");
         write("docs/guide.md", "");
@@ -41,7 +46,7 @@ class AffectedPartsIT {
         write("lab/src/test/java/Helper.java", "class Helper { Tool tool; }");
         write("lab/src/test/java/FirstTest.java", "/** Needs no Helper. */\n" + LONG + "class FirstTest {}");
         write("lab/src/test/java/SecondTest.java", LONG + "class SecondTest { Helper helper; }");
-        shell("git init -q && git add . && git -c user.name=a -c user.email=a@b commit -q --no-gpg-sign -m first");
+        shell("git init -q && " + COMMIT);
     }
 
     @ParameterizedTest
@@ -59,6 +64,28 @@ class AffectedPartsIT {
         write(file, "changed");
 
         assertThat(affectedSince("HEAD")).isEqualTo(parts);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                AGENT + "runtime/CoreLoop.java",
+                AGENT + "workers/Workers.java",
+                AGENT + "config/Key.java",
+                "linux/src/main/java/org/mfsha/linux/BootClock.java",
+                "agent/pom.xml",
+                "native/Makefile",
+                "bin/mfsha"
+            })
+    void sharedCodeAffectsAllPartsEvenIfOnePartListsIt(String file) throws Exception {
+        assertThat(CHECKOUT.resolve(file))
+                .as("after a move, correct SHARED in scripts/test")
+                .exists();
+        write(".ci/test-parts", PARTS.replace("agent.serving", Path.of(file).getParent() + "/"));
+        shell(COMMIT);
+        write(file, "changed");
+
+        assertThat(affectedSince("HEAD")).isEqualTo("first second");
     }
 
     @Test
