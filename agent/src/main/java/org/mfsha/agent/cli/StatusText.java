@@ -12,6 +12,7 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
@@ -258,7 +259,10 @@ public final class StatusText {
         }
         long count = takeover.lostCount();
         if (takeover.hasAllAcked()
-                && (takeover.warning().isPresent() || takeover.reverted().isPresent())) {
+                && (takeover.warning().isPresent()
+                        || takeover.reverted()
+                                .filter(RevertedChunks::mayLackWrites)
+                                .isPresent())) {
             return "data may be at RISK";
         }
         if (takeover.hasAllAcked()) {
@@ -322,7 +326,9 @@ public final class StatusText {
             recovery.resends().ifPresent(resends -> resends.warnings().forEach(line -> lines.add("  " + line)));
         });
         takeover.warning().ifPresent(line -> lines.add("  " + line));
-        takeover.reverted().ifPresent(chunks -> lines.add("  " + chunks.warning(takeover.leader())));
+        takeover.reverted()
+                .filter(RevertedChunks::mayLackWrites)
+                .ifPresent(chunks -> lines.add("  " + chunks.warning(takeover.leader())));
     }
 
     private static void addLostChanges(TakeoverRecord takeover, List<String> lines) {

@@ -21,6 +21,8 @@ import org.mfsha.agent.cluster.status.RecordFile;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
@@ -90,6 +92,7 @@ public final class TakeoverHistory {
                 .or(known::recovery);
         Optional<RevertedChunks> reverted = Stream.concat(known.reverted().stream(), update.reverted().stream())
                 .max(Comparator.comparingLong(RevertedChunks::count)
+                        .thenComparingLong(chunks -> chunks.harmless().orElse(0L))
                         .thenComparingInt(chunks -> chunks.inodes().size()));
         return base.withLost(lost, Math.max(known.lostCount(), update.lostCount()))
                 .withOutcome(recovery, reverted);
@@ -227,13 +230,31 @@ public final class TakeoverHistory {
                 .anyMatch(takeover -> takeover.warning().orElse("").contains(TakeoverRecord.UNVERIFIED_CHUNKS));
     }
 
-    /** Returns a problem for each leader whose mfsmaster has accepted outdated copies in the last seven days. */
+    /**
+     * Returns the version of the first changelog entry after which no takeover can have lost acknowledged entries. A
+     * takeover whose record this node lacks may have lost some.
+     */
+    public long completeFrom(Lineage lineage) {
+        long version = Long.MAX_VALUE;
+        for (EpochRecord epoch : lineage.records().reversed()) {
+            if (epoch.firstVersion() != EpochRecord.SAME_LOG) {
+                version = epoch.firstVersion();
+                if (of(epoch.epoch()).filter(TakeoverRecord::hasAllAcked).isEmpty()) {
+                    break;
+                }
+            }
+        }
+        return version;
+    }
+
+    /** Returns a problem for each leader whose mfsmaster may have reverted writes in the last seven days. */
     public synchronized List<Problem> recentlyReverted() {
         Instant since = Instant.now().minus(Duration.ofDays(7));
         return byEpoch.values().stream()
                 .flatMap(takeover -> takeover
                         .reverted()
-                        .filter(chunks -> chunks.lastAt().isAfter(since))
+                        .filter(chunks ->
+                                chunks.mayLackWrites() && chunks.lastAt().isAfter(since))
                         .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(chunks.warning(takeover.leader())))
                         .stream())
                 .toList();

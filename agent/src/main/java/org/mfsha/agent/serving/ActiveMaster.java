@@ -144,7 +144,7 @@ public final class ActiveMaster implements AutoCloseable {
                 tailer::recordMasterVersion);
         this.connections =
                 new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
-        this.reverted = new RevertedChunkReporter(this, virtualIp, cluster.history());
+        this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp, cluster.history());
     }
 
     /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */

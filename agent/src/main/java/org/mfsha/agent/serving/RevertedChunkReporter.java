@@ -5,6 +5,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -14,49 +15,111 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.layout.FileChunks;
+import org.mfsha.moosefs.takeover.commands.AcceptanceCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkSearch;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Finds the files of the chunks whose outdated copies mfsmaster has declared current. Logs their paths, and adds them
- * to this leader's record in the history. {@link #runUntil} needs a dedicated thread.
+ * to this leader's record in the history. A chunk is recorded at once, and marked as harmless afterwards if
+ * {@link AcceptanceCheck} proves that, so the report stays if this node fails during the check. {@link #runUntil}
+ * needs a dedicated thread.
  */
 final class RevertedChunkReporter {
     private static final Logger LOG = System.getLogger(RevertedChunkReporter.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final int READ_BYTES = 1 << 20;
 
     private final ActiveMaster serving;
+    private final ChangelogTailer tailer;
+    private final long firstVersion;
     private final VirtualIp virtualIp;
     private final TakeoverHistory history;
     private final Set<Long> inodes = new LinkedHashSet<>();
     private long count;
+    private long harmless;
+    private Optional<Instant> revertedAt = Optional.empty();
 
-    RevertedChunkReporter(ActiveMaster serving, VirtualIp virtualIp, TakeoverHistory history) {
+    /** Creates the reporter for the mfsmaster whose first changelog entry has the version {@code firstVersion}. */
+    RevertedChunkReporter(
+            ActiveMaster serving,
+            ChangelogTailer tailer,
+            long firstVersion,
+            VirtualIp virtualIp,
+            TakeoverHistory history) {
         this.serving = serving;
+        this.tailer = tailer;
+        this.firstVersion = firstVersion;
         this.virtualIp = virtualIp;
         this.history = history;
     }
 
     /** Runs until the latch is released, and then reports the last chunks. */
     void runUntil(CountDownLatch closed) throws InterruptedException {
+        // The log positions of the last two rounds. The older one also precedes a message that was read a little late.
+        long older = firstVersion;
+        long newer = firstVersion;
         for (boolean last = false; !last; ) {
             last = closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            long position = serving.position().version();
             Set<Long> chunks = serving.master().takeRevertedChunks();
             if (!chunks.isEmpty()) {
-                report(chunks);
+                report(chunks, older);
             }
+            older = newer;
+            newer = position;
         }
     }
 
-    private void report(Set<Long> chunks) {
-        count += chunks.size();
-        record(); // The search can take minutes, and this node may fail meanwhile.
+    private void report(Set<Long> accepted, long acceptedFrom) {
+        Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+        count += accepted.size();
+        record(now); // The searches can take minutes, and this node may fail meanwhile.
+        Set<Long> reverted = new HashSet<>(accepted);
+        for (long chunk : findHarmless(accepted, acceptedFrom)) {
+            LOG.log(
+                    Level.INFO,
+                    "mfsmaster restored the previous version of chunk %016X after a failed request; no write is lost"
+                            .formatted(chunk));
+            reverted.remove(chunk);
+            harmless++;
+        }
+        if (!reverted.isEmpty()) {
+            revertedAt = Optional.of(now);
+            logFiles(reverted);
+        }
+        record(revertedAt.orElse(now)); // A harmless acceptance does not prolong an earlier problem.
+    }
+
+    private List<Long> findHarmless(Set<Long> chunks, long acceptedFrom) {
+        var _ = tailer.poll();
+        var check = new AcceptanceCheck(chunks, acceptedFrom);
+        long from = history.completeFrom(serving.lineage());
+        try {
+            for (ChangelogFile changelog : serving.changelogs()) {
+                for (long next = Math.max(from, changelog.firstVersion()), end = changelog.nextVersion();
+                        next < end; ) {
+                    List<ChangelogEntry> entries = changelog.read(next, READ_BYTES);
+                    entries.forEach(check::accept);
+                    next = entries.getLast().version() + 1;
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not check whether outdated chunks lack writes: {0}", Failures.message(e));
+            return List.of();
+        }
+        return chunks.stream().filter(check::isHarmless).toList();
+    }
+
+    private void logFiles(Set<Long> chunks) {
         var search = new ChunkSearch(chunks);
         try {
             for (ChangelogFile changelog : serving.changelogs()) {
@@ -74,12 +137,10 @@ final class RevertedChunkReporter {
                     "mfsmaster accepted an outdated copy of chunk %016X; check the files %s".formatted(chunk, files));
             inodes.addAll(search.inodesOf(chunk));
         }
-        record();
     }
 
-    private void record() {
-        var reverted = Optional.of(
-                new RevertedChunks(count, List.copyOf(inodes), Instant.ofEpochMilli(System.currentTimeMillis())));
+    private void record(Instant at) {
+        var reverted = Optional.of(new RevertedChunks(count, Optional.of(harmless), List.copyOf(inodes), at));
         history.of(serving.takeoverEpoch())
                 .ifPresent(takeover -> history.add(takeover.withOutcome(takeover.recovery(), reverted)));
     }

@@ -26,6 +26,10 @@ import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.EpochRecord.Reason;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 final class TakeoverHistoryTest {
@@ -160,7 +164,8 @@ final class TakeoverHistoryTest {
                 false,
                 Optional.empty(),
                 Optional.of("w".repeat(200)),
-                Optional.of(new RevertedChunks(100_000, Collections.nCopies(9, 4_000_000_000L), AT)));
+                Optional.of(
+                        new RevertedChunks(100_000, Optional.of(99_999L), Collections.nCopies(9, 4_000_000_000L), AT)));
 
         history.addSerialized(List.of(TakeoverHistory.serialize(record)));
 
@@ -169,6 +174,47 @@ final class TakeoverHistoryTest {
         assertThat(received.warning()).isEqualTo(record.warning());
         assertThat(received.reverted()).isEqualTo(record.reverted());
         assertThat(received.phases().stream().mapToLong(Phase::micros).sum()).isEqualTo(14_000_000);
+    }
+
+    private static String withAcceptances(long count, long harmless) {
+        var chunks = new RevertedChunks(count, Optional.of(harmless), List.of(), Instant.now());
+        return TakeoverHistory.serialize(
+                record(1, PHASES, List.of()).withOutcome(Optional.empty(), Optional.of(chunks)));
+    }
+
+    @Test
+    void acceptedChunksAreAProblemUntilTheLeaderReportsThemAsHarmless() throws IOException {
+        history.addSerialized(List.of(withAcceptances(2, 0)));
+        open();
+        assertThat(history.recentlyReverted()).hasSize(1);
+
+        history.addSerialized(List.of(withAcceptances(2, 2), withAcceptances(2, 0)));
+        open();
+        assertThat(history.recentlyReverted()).isEmpty();
+
+        history.addSerialized(List.of(withAcceptances(3, 2), withAcceptances(2, 2)));
+        assertThat(history.recentlyReverted()).singleElement().asString().contains("copies of 1 chunks");
+    }
+
+    @Test
+    void logIsCompleteFromTheLatestTakeoverThatMayHaveLostAcknowledgedEntries() {
+        var node = new NodeId("m1");
+        var lineage = new Lineage(List.of(
+                new EpochRecord(1, node, 10, Reason.FIRST_START),
+                new EpochRecord(2, node, 20, Reason.LEASE_LOST),
+                new EpochRecord(3, node, 30, Reason.SWITCHOVER),
+                new EpochRecord(4, node, EpochRecord.SAME_LOG, Reason.EPOCH_BUMP)));
+        assertThat(history.completeFrom(lineage)).isEqualTo(30);
+
+        history.add(takeover(1, true));
+        history.add(takeover(2, false));
+        history.add(takeover(3, true));
+
+        assertThat(history.completeFrom(lineage)).isEqualTo(20);
+    }
+
+    private static TakeoverRecord takeover(long epoch, boolean hasAllAcked) {
+        return TakeoverRecords.of(epoch, "m1", Optional.of("m2"), "lease-lost", hasAllAcked);
     }
 
     @ParameterizedTest
