@@ -12,6 +12,9 @@ import java.util.stream.Stream;
  * @param number from 1; the first chunkserver has MooseFS's default port and file names
  */
 public record ChunkserverInstance(Host host, int number) {
+    /** Precedes a disk that is marked for removal (mfshdd.cfg(5)). */
+    static final String REMOVAL_MARK = "*";
+
     /** The default of CSSERV_LISTEN_PORT. */
     private static final int FIRST_PORT = 9422;
 
@@ -29,6 +32,11 @@ public record ChunkserverInstance(Host host, int number) {
         return FIRST_PORT + PORT_STEP * (number - 1);
     }
 
+    /** Returns {@code ADDRESS:PORT}, as mfsmaster lists the chunkserver. */
+    String endpoint() {
+        return host.address() + ":" + port();
+    }
+
     /** Returns the name that this chunkserver uses for a file of which each chunkserver has its own. */
     String name(String base) {
         return number == 1 ? base : base + number;
@@ -43,7 +51,7 @@ public record ChunkserverInstance(Host host, int number) {
     }
 
     Path disk() throws IOException {
-        return Path.of(Files.readString(diskList()).strip());
+        return Path.of(Files.readString(diskList()).strip().replace(REMOVAL_MARK, ""));
     }
 
     ProcessSelector process() {

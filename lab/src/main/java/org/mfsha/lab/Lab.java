@@ -116,9 +116,15 @@ public final class Lab implements AutoCloseable {
                 .metadata(hosts.getFirst().moosefs(), spec.files());
     }
 
-    /** Returns all hosts, in start order. */
+    /** Returns the hosts of the specification, in start order. */
     public List<Host> hosts() {
         return hosts;
+    }
+
+    /** Returns the {@link #hosts}, and then that of the {@link DrainedChunkserver} if the lab has one. */
+    public List<Host> allHosts() {
+        return Stream.concat(hosts.stream(), DrainedChunkserver.of(this).stream())
+                .toList();
     }
 
     /** Returns the hosts of one kind. */
@@ -126,7 +132,7 @@ public final class Lab implements AutoCloseable {
         return hosts.stream().filter(host -> host.kind() == kind).toList();
     }
 
-    /** Returns the hosts that have a chunkserver, including nodes. */
+    /** Returns the hosts that have a chunkserver, including nodes, but without a drained chunkserver. */
     public List<Host> chunkserverHosts() {
         return chunkservers().stream().map(ChunkserverInstance::host).distinct().toList();
     }
@@ -153,11 +159,12 @@ public final class Lab implements AutoCloseable {
 
     /** Returns the host with this name. */
     public Host host(String name) throws LabException {
-        return hosts.stream()
+        return allHosts().stream()
                 .filter(host -> host.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new LabException("host \"" + name + "\" does not exist in lab " + spec.name()
-                        + "; valid hosts: " + hosts.stream().map(Host::name).collect(Collectors.joining(" "))));
+                .orElseThrow(() -> new LabException(
+                        "host \"" + name + "\" does not exist in lab " + spec.name() + "; valid hosts: "
+                                + allHosts().stream().map(Host::name).collect(Collectors.joining(" "))));
     }
 
     /**
@@ -387,7 +394,7 @@ public final class Lab implements AutoCloseable {
     public List<HostStatus> status() throws IOException, InterruptedException {
         Set<String> linked = network.attached();
         List<HostStatus> statuses = new ArrayList<>();
-        for (Host host : hosts) {
+        for (Host host : allHosts()) {
             statuses.add(new HostStatus(
                     host,
                     linked.contains(host.name()),
@@ -474,18 +481,36 @@ public final class Lab implements AutoCloseable {
         awaitChunkserverDisks(chunkservers().size(), timeout);
     }
 
-    /** Waits until this many chunkservers have reported their space. Until then, new chunks get too few copies. */
+    /**
+     * Waits until this many chunkservers have reported their space. Until then, new chunks get too few copies. A
+     * drained chunkserver does not count.
+     */
     public void awaitChunkserverDisks(int count, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
+        Optional<String> drained = DrainedChunkserver.of(this).map(Host::address);
+        Await.until(count + " chunkservers to report their disks", timeout, () -> {
+            ChunkserverList list = queryMaster(timeout, MasterProbe::chunkservers);
+            return list.servers().stream()
+                            .filter(Chunkserver::hasDisks)
+                            .filter(server -> !drained.equals(Optional.of(server.address())))
+                            .count()
+                    == count;
+        });
+    }
+
+    /** Sends requests to a master. */
+    interface MasterQuery<T> {
+        T ask(MasterProbe master) throws IOException;
+    }
+
+    /** Queries the master at the virtual IP. The timeout applies to connecting and to each request. */
+    <T> T queryMaster(Duration timeout, MasterQuery<T> query) throws IOException, InterruptedException {
         var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
         Host origin = hosts(HostKind.CLIENT).stream().findFirst().orElse(hosts().getLast());
-        Await.until(count + " chunkservers to report their disks", timeout, () -> {
-            ChunkserverList list = origin.namespace().call(() -> {
-                try (MasterProbe probe = MasterProbe.connect(master, timeout)) {
-                    return probe.chunkservers();
-                }
-            });
-            return list.servers().stream().filter(Chunkserver::hasDisks).count() == count;
+        return origin.namespace().call(() -> {
+            try (MasterProbe probe = MasterProbe.connect(master, timeout)) {
+                return query.ask(probe);
+            }
         });
     }
 
@@ -499,7 +524,7 @@ public final class Lab implements AutoCloseable {
 
     /** Copies all log files to {@code directory/HOST/}. */
     public void copyLogs(Path directory) throws IOException {
-        for (Host host : hosts) {
+        for (Host host : allHosts()) {
             Path target = Files.createDirectories(directory.resolve(host.name()));
             for (Path log : host.logs()) {
                 Files.copy(log, target.resolve(log.getFileName()), StandardCopyOption.REPLACE_EXISTING);

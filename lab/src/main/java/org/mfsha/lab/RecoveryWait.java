@@ -38,7 +38,8 @@ public final class RecoveryWait {
      * Reports a decrease in the number of unregistered copies.
      *
      * @param nanos when it was observed ({@link System#nanoTime()})
-     * @param unregisteredCopies copies that the master still lacks, assuming {@link Installation#COPIES} of each chunk
+     * @param unregisteredCopies copies that the master still lacks, assuming {@link Installation#COPIES} of each chunk;
+     *     without those that cannot exist because of the {@link SiteHistory}
      * @param replyNanos the round-trip time of the request, which is mostly one turn of the master's event loop
      */
     public record Progress(long nanos, long unregisteredCopies, long replyNanos) {}
@@ -112,7 +113,7 @@ public final class RecoveryWait {
         long sent = System.nanoTime();
         ChunkProgress chunks = probe.chunkProgress();
         long now = System.nanoTime();
-        long unregistered = chunks.expectedCopies() - chunks.registeredCopies();
+        long unregistered = chunks.expectedCopies() - chunks.registeredCopies() - SiteHistory.absentCopies(lab);
         if (progress.isEmpty() || unregistered < progress.getLast().unregisteredCopies()) {
             progress.add(new Progress(now, unregistered, now - sent));
         }

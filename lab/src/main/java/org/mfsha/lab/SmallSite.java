@@ -2,6 +2,7 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +18,29 @@ import java.util.concurrent.TimeoutException;
  * @param retiredChunkserver whether mfsmaster still lists an empty chunkserver whose host no longer exists
  * @param privateNetwork whether the agents have a second network, which MooseFS does not use
  * @param delayMillis the delay between m2 and all other hosts, in each direction; 0 or more
+ * @param history the further states of an old site
  */
 public record SmallSite(
-        int copies, int chunkserversPerHost, boolean retiredChunkserver, boolean privateNetwork, int delayMillis) {
+        int copies,
+        int chunkserversPerHost,
+        boolean retiredChunkserver,
+        boolean privateNetwork,
+        int delayMillis,
+        SiteHistory history) {
     private static final int MAX_CHUNKSERVERS_PER_HOST = 9;
     private static final List<Integer> RANDOM_DELAYS_MILLIS = List.of(0, 0, 1, 10);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    /** Describes a site with {@link SiteHistory#NONE}. */
+    public SmallSite(
+            int copies, int chunkserversPerHost, boolean retiredChunkserver, boolean privateNetwork, int delayMillis) {
+        this(copies, chunkserversPerHost, retiredChunkserver, privateNetwork, delayMillis, SiteHistory.NONE);
+    }
+
+    /** Returns a copy with another history. */
+    public SmallSite withHistory(SiteHistory newHistory) {
+        return new SmallSite(copies, chunkserversPerHost, retiredChunkserver, privateNetwork, delayMillis, newHistory);
+    }
 
     /**
      * Returns the site that a seed selects. With MooseFS 3, it has one chunkserver per host, because one power failure
@@ -35,11 +53,13 @@ public record SmallSite(
                 random.nextBoolean() || MooseFs.selected().version().major() < 4 ? 1 : 3,
                 random.nextBoolean(),
                 random.nextBoolean(),
-                RANDOM_DELAYS_MILLIS.get(random.nextInt(RANDOM_DELAYS_MILLIS.size())));
+                RANDOM_DELAYS_MILLIS.get(random.nextInt(RANDOM_DELAYS_MILLIS.size())),
+                SiteHistory.random(random));
     }
 
     /**
-     * Installs the chunkservers and the networks. Call this before anything runs.
+     * Installs the chunkservers and the networks, and lets mounts create storage classes. Call this before anything
+     * runs.
      *
      * @throws LabException if a value is out of its range, or the lab has no client
      */
@@ -52,6 +72,10 @@ public record SmallSite(
         require(delayMillis >= 0, "a delay of 0 or more");
         require(!lab.hosts(HostKind.CLIENT).isEmpty(), "a client");
         installChunkservers(lab, chunkserversPerHost);
+        for (Host host : candidates) { // MooseFS's sample file has this option too (mfsexports.cfg, 4.57.5).
+            Path exports = host.etc("mfsexports.cfg");
+            Files.writeString(exports, Files.readString(exports).replace("alldirs,maproot", "alldirs,admin,maproot"));
+        }
         if (privateNetwork && !lab.spec().bare()) {
             PrivateNodeNetwork.add(lab, host -> PrivateNodeNetwork.ipv4(host) + "+" + host.address());
         }
@@ -80,9 +104,13 @@ public record SmallSite(
         }
     }
 
-    /** Sets the number of copies, and retires the chunkserver. Call this when the lab runs, but has no files yet. */
+    /**
+     * Creates the history, retires the chunkserver, and sets the number of copies. Call this when the lab runs, but has
+     * no files yet.
+     */
     public void complete(Lab lab) throws IOException, InterruptedException, TimeoutException {
         lab.awaitChunkserverDisks(TIMEOUT);
+        history.create(lab, copies);
         if (retiredChunkserver) {
             retireChunkserver(lab);
         }
@@ -114,6 +142,7 @@ public record SmallSite(
     @Override
     public String toString() {
         return "--copies " + copies + " --chunkservers-per-host " + chunkserversPerHost + " --delay " + delayMillis
-                + (retiredChunkserver ? " --retired-chunkserver" : "") + (privateNetwork ? " --private-network" : "");
+                + (retiredChunkserver ? " --retired-chunkserver" : "") + (privateNetwork ? " --private-network" : "")
+                + history.options();
     }
 }

@@ -77,8 +77,11 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
 
     private static Map<String, Map<String, Path>> readDisks(Lab lab) throws IOException {
         Map<String, Map<String, Path>> chunks = new HashMap<>();
-        for (ChunkserverInstance server : lab.chunkservers()) {
-            String address = server.host().address() + ":" + server.port();
+        for (ChunkserverInstance server : lab.allHosts().stream()
+                .map(ChunkserverInstance::on)
+                .flatMap(List::stream)
+                .toList()) {
+            String address = server.endpoint();
             try (DirectoryStream<Path> folders = Files.newDirectoryStream(server.disk(), "??")) {
                 for (Path folder : folders) {
                     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
@@ -98,7 +101,8 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
 
     /**
      * Checks all chunks below some directories, which may be in use. Writes, replications and repairs cause temporary
-     * differences, so only a defect that lasts for the whole timeout counts.
+     * differences, so only a defect that lasts for the whole timeout counts. The {@link LostChunk} is not a defect
+     * while it has neither a listed nor a stored copy.
      *
      * @param directories relative to the mount point
      * @return a description of each defect
@@ -120,7 +124,8 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
         if (chunks.isEmpty()) {
             throw new LabException("mfsfileinfo showed no chunk in " + directories);
         }
-        Map<String, String> defects = defects(chunks);
+        Optional<String> lost = LostChunk.of(lab);
+        Map<String, String> defects = defects(chunks, lost);
         List<String> files = chunks.stream()
                 .filter(chunk -> defects.containsKey(chunk.toString()))
                 .map(StoredChunk::file)
@@ -129,7 +134,7 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
         try {
             Await.until("intact chunks", timeout, () -> {
                 if (!defects.isEmpty()) {
-                    defects.keySet().retainAll(defects(of(lab, files)).keySet());
+                    defects.keySet().retainAll(defects(of(lab, files), lost).keySet());
                 }
                 return defects.isEmpty();
             });
@@ -141,10 +146,14 @@ public record StoredChunk(String file, String name, Set<String> listed, Map<Stri
                 .toList();
     }
 
-    private static Map<String, String> defects(List<StoredChunk> chunks) throws IOException {
+    private static Map<String, String> defects(List<StoredChunk> chunks, Optional<String> lost) throws IOException {
         Map<String, String> defects = new TreeMap<>();
         for (StoredChunk chunk : chunks) {
-            chunk.defect().ifPresent(defect -> defects.put(chunk.toString(), defect));
+            boolean knownLoss =
+                    lost.equals(Optional.of(chunk.name)) && chunk.listed.isEmpty() && chunk.stored.isEmpty();
+            if (!knownLoss) {
+                chunk.defect().ifPresent(defect -> defects.put(chunk.toString(), defect));
+            }
         }
         return defects;
     }

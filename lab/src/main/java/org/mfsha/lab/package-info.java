@@ -14,6 +14,9 @@
  *
  * <p>{@code Power} cuts and boots hosts. With a {@link org.mfsha.lab.HostDisk}, a power cut loses unsynced data.
  *
+ * <p>In a {@link org.mfsha.lab.SmallSite}, the candidates have all roles. Its {@link org.mfsha.lab.SiteHistory} is
+ * recorded in the lab's directory, so that the checks of every process know it.
+ *
  * <p>{@link org.mfsha.lab.Installation} describes a lab with many generated files. {@link org.mfsha.lab.RecoveryWait}
  * waits until their chunks are registered, and {@code load.ColdLoad} measures the latency of operations on them.
  */

@@ -1,6 +1,8 @@
 package org.mfsha.lab.cli;
 
 import org.mfsha.lab.Layout;
+import org.mfsha.lab.LostChunk;
+import org.mfsha.lab.SiteHistory;
 import org.mfsha.lab.SmallSite;
 import picocli.CommandLine.Option;
 
@@ -28,7 +30,22 @@ final class SiteOptions {
     @Option(names = "--delay", paramLabel = "MILLIS", description = "delay of the links of m2, in each direction")
     int delayMillis;
 
+    @Option(names = "--drained-chunkserver", description = "a further chunkserver has only a disk marked for removal")
+    boolean drainedChunkserver;
+
+    @Option(names = "--lost-chunk", description = "the file " + LostChunk.FILE + " has lost both copies")
+    boolean lostChunk;
+
+    @Option(names = "--mixed-goals", description = "a few files have other goals than --copies")
+    boolean mixedGoals;
+
     SmallSite site() {
-        return new SmallSite(copies, chunkserversPerHost, retiredChunkserver, privateNetwork, delayMillis);
+        return new SmallSite(
+                copies,
+                chunkserversPerHost,
+                retiredChunkserver,
+                privateNetwork,
+                delayMillis,
+                new SiteHistory(drainedChunkserver, lostChunk, mixedGoals));
     }
 }

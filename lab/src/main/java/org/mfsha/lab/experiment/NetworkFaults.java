@@ -111,7 +111,7 @@ final class NetworkFaults {
             Lab lab = topology.lab();
             return dropRulesForPort(
                     lab.spec().ports().chunkservers(),
-                    all ? lab.chunkserverHosts() : List.of(topology.host(Role.CHUNKSERVER)));
+                    all ? Topology.chunkserverHosts(lab) : List.of(topology.host(Role.CHUNKSERVER)));
         });
     }
 
@@ -133,7 +133,7 @@ final class NetworkFaults {
 
     private static List<String> dropRulesBothWays(Topology topology, Role role, boolean agents) throws LabException {
         Host self = topology.host(role);
-        String others = topology.lab().hosts().stream()
+        String others = topology.lab().allHosts().stream()
                 .filter(host -> host.hasAgent() == agents && !host.equals(self))
                 .flatMap(host -> Stream.of(host.address(), PrivateNodeNetwork.ipv4(host)))
                 .collect(Collectors.joining(", ", "{ ", " }"));

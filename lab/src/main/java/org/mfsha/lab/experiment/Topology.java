@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.mfsha.lab.ChunkserverInstance;
+import org.mfsha.lab.DrainedChunkserver;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
@@ -102,8 +104,14 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
                 && agents.stream().allMatch(agent -> agent.leader().equals(Optional.of(leader)));
     }
 
+    /** Returns the hosts of all chunkservers that connect to the master, including a drained one. */
+    static List<Host> chunkserverHosts(Lab lab) {
+        return Stream.concat(lab.chunkserverHosts().stream(), DrainedChunkserver.of(lab).stream())
+                .toList();
+    }
+
     private static boolean allChunkserversConnected(Lab lab) throws IOException {
-        for (Host host : lab.chunkserverHosts()) {
+        for (Host host : chunkserverHosts(lab)) {
             List<HostProcess> running = lab.processes(host.name(), CHUNKSERVER);
             if (running.isEmpty()
                     || HostProcess.countConnections(
@@ -120,11 +128,11 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
      * does not affect later rounds.
      */
     static void restoreAllHosts(Lab lab) throws IOException, InterruptedException {
-        for (Host host : lab.hosts()) {
+        for (Host host : lab.allHosts()) {
             lab.heal(host.name());
             NetworkFaults.removeFilter(host);
         }
-        for (Host host : lab.hosts()) {
+        for (Host host : lab.allHosts()) {
             lab.start(host.name());
         }
     }

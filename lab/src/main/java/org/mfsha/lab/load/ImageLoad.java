@@ -43,7 +43,7 @@ final class ImageLoad extends Load {
     private record Snapshot(int number, String path, List<Versions> versions) {}
 
     /**
-     * Creates the images, and starts their writers.
+     * Creates the images in an existing directory, and starts their writers.
      *
      * @param mounts the images are distributed over these; the first must be on the host of the tools
      */
@@ -60,10 +60,7 @@ final class ImageLoad extends Load {
         this.directory = directory;
         this.names = new LoadVerifier(directory, 1);
         // Without the trash, the removal of a snapshot frees its chunks.
-        tools.run(
-                "mfssettrashtime",
-                "0",
-                Files.createDirectory(runner().resolve(directory)).toString());
+        tools.run("mfssettrashtime", "0", runner().resolve(directory).toString());
         mkdir(directory + "/live");
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < IMAGES; i++) {

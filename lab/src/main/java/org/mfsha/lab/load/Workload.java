@@ -13,6 +13,8 @@ import java.util.stream.Stream;
 import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.MixedGoals;
+import org.mfsha.lab.SiteHistory;
 import org.mfsha.lab.StoredChunk;
 import org.mfsha.lab.system.Await;
 
@@ -112,6 +114,7 @@ public final class Workload implements AutoCloseable {
             workload.startUnrelated(mounts.getLast(), client + "-site", observer);
         }
         LoadBarrier barrier = workload.barrier;
+        MixedGoals.createImageDirectory(lab, mounts.getFirst().resolve("images-" + name));
         ImageLoad images =
                 new ImageLoad(new ClientTools(lab.host("client1")), mounts, "images-" + name, seed, barrier, observer);
         workload.loads.add(images);
@@ -126,7 +129,8 @@ public final class Workload implements AutoCloseable {
         if (lab.hosts(HostKind.CHUNKSERVER).isEmpty()) {
             // Its writers may all wait for an absent host, and would then occupy the threads of a shared mount.
             Path mount = lab.mountTemporarily("client1").path();
-            var idle = new IdleImageLoad(mount, createDirectory(mount, "idle-" + name), seed, barrier, observer);
+            MixedGoals.createImageDirectory(lab, mount.resolve("idle-" + name));
+            var idle = new IdleImageLoad(mount, "idle-" + name, seed, barrier, observer);
             workload.loads.add(idle);
             workload.checks.add(newMount -> idle.check(newMount.orElseThrow()));
             workload.idleImages = Optional.of(idle);
@@ -143,12 +147,15 @@ public final class Workload implements AutoCloseable {
     }
 
     /**
-     * Compares the chunks of a {@link #site} workload with the disks; see {@link StoredChunk#findDefects}. It pauses
-     * the loads to save CPU time, but does not wait for operations that hang on a damaged chunk.
+     * Compares the chunks of a {@link #site} workload and of the {@link SiteHistory} with the disks; see
+     * {@link StoredChunk#findDefects}. It pauses the loads to save CPU time, but does not wait for operations that hang
+     * on a damaged chunk.
      */
     public List<String> findDamagedChunks(String name, Duration timeout) throws IOException, InterruptedException {
-        List<String> directories = Stream.of("data-", "appends-", "images-", "inbox-", "retention-", "idle-")
-                .map(prefix -> prefix + name)
+        List<String> directories = Stream.concat(
+                        Stream.of("data-", "appends-", "images-", "inbox-", "retention-", "idle-")
+                                .map(prefix -> prefix + name),
+                        Stream.of(SiteHistory.DIRECTORY))
                 .toList();
         return barrier.runPausedIgnoringHangs(
                 Duration.ZERO, () -> StoredChunk.findDefects(lab.orElseThrow(), directories, timeout));

@@ -15,6 +15,7 @@ import java.util.List;
 public enum Signals {
     KILL,
     TERM,
+    HUP,
     STOP,
     CONT;
 
