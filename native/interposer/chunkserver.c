@@ -15,6 +15,12 @@
 #define CSTOMA_DELETE 121 /* chunk:64 status:8 */
 #define DELETION_RESULT_BYTES 17
 
+/* The first message of a chunkserver: step:8 version:32 ip:32 port:16, and further fields. */
+#define CSTOMA_REGISTER 100
+#define REGISTER_BEGIN 60
+#define REGISTER_BEGIN_BYTES (HEADER_BYTES + 55)
+#define PORT_OFFSET (HEADER_BYTES + 9)
+
 /*
  * Only these statuses prove that a deletion has ended. After any other, such as a timeout, an earlier command for the
  * same copy may still be running.
@@ -123,6 +129,25 @@ static void report_result(const struct connection *connection, const uint8_t mes
     }
 }
 
+/*
+ * Returns whether a registration is that of one of the agent's placeholders, which have port 0
+ * (PlaceholderChunkserver.java). Their output is not held, because a long hold would close the connection. mfsmaster
+ * sends them only keep-alives.
+ */
+static bool is_placeholder(const struct connection *connection, const uint8_t *registration) {
+    return connection->sent == 0 && connection->mark_count == 0 && registration[HEADER_BYTES] == REGISTER_BEGIN
+        && decode(registration + PORT_OFFSET, 2) == 0;
+}
+
+/* Returns how many bytes at the start of an input message are needed, given its header. */
+static size_t needed_bytes(const uint8_t *header) {
+    uint64_t type = decode(header, 4), bytes = HEADER_BYTES + decode(header + 4, 4);
+    if (type == CSTOMA_DELETE && bytes == DELETION_RESULT_BYTES) {
+        return DELETION_RESULT_BYTES;
+    }
+    return type == CSTOMA_REGISTER && bytes == REGISTER_BEGIN_BYTES ? PORT_OFFSET + 2 : HEADER_BYTES;
+}
+
 /* Follows the messages in the bytes that mfsmaster has read from a chunkserver, which is not trusted. */
 void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length) {
     struct chunkserver *server = &connection->chunkserver;
@@ -134,15 +159,16 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
             continue;
         }
         server->input[server->input_length++] = *bytes++;
-        if (server->input_length == HEADER_BYTES) {
-            size_t payload = decode(server->input + 4, 4);
-            if (decode(server->input, 4) != CSTOMA_DELETE || HEADER_BYTES + payload != DELETION_RESULT_BYTES) {
-                server->skipped = payload;
-                server->input_length = 0;
-            }
-        } else if (server->input_length == DELETION_RESULT_BYTES) {
-            report_result(connection, server->input);
-            server->input_length = 0;
+        size_t stored = (size_t) server->input_length;
+        if (stored < HEADER_BYTES || stored < needed_bytes(server->input)) {
+            continue;
         }
+        if (stored == DELETION_RESULT_BYTES) {
+            report_result(connection, server->input);
+        } else if (stored > HEADER_BYTES && is_placeholder(connection, server->input)) {
+            connection->role = PLACEHOLDER;
+        }
+        server->skipped = HEADER_BYTES + decode(server->input + 4, 4) - stored;
+        server->input_length = 0;
     }
 }

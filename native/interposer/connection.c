@@ -57,20 +57,8 @@ bool connection_open(int fd) {
     return true;
 }
 
-/*
- * Forgets a connection. Must be called before its descriptor is closed.
- *
- * The loss of a chunkserver pauses mfsmaster's chunk jobs, which could otherwise declare an outdated copy current. The
- * reload is in time, because mfsmaster runs no jobs until it has removed that chunkserver from its table of chunks.
- * That takes many iterations of its main loop (chunks.c, chunk_server_disconnection_loop; 3.0.117 to 4.59.2).
- */
+/* Forgets a connection. Must be called before its descriptor is closed. */
 void connection_close(struct connection *connection) {
-    if (connection->role == CHUNKSERVER && connection->registered) {
-        if (!are_chunk_jobs_paused()) {
-            main_loop_reload();
-        }
-        STORE(status->disconnections, status->disconnections + 1);
-    }
     main_loop_unpark(connection);
     connection->role = NO_CONNECTION;
 }

@@ -6,7 +6,6 @@
 #undef _FORTIFY_SOURCE /* With this macro, the headers would define some of these functions. */
 #include "interposer.h"
 
-#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/time.h>
@@ -97,7 +96,7 @@ EXPORTED int close(int fd) {
 
 EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
     struct connection *connection = connection_of(fd);
-    if (connection == NULL || connection->role == METALOGGER) {
+    if (connection == NULL || connection->role == METALOGGER || connection->role == PLACEHOLDER) {
         return system_writev(fd, parts, count);
     }
     return connection_write(connection, parts, count);
@@ -128,15 +127,11 @@ EXPORTED int __poll_chk(struct pollfd *set, nfds_t count, int timeout_millis, si
     return poll(set, count, timeout_millis);
 }
 
-/* While the chunk jobs are paused, mfsmaster reads the variant of its configuration that RunFiles.java names. */
 EXPORTED FILE *fopen(const char *name, const char *mode) {
     if (active && mode[0] == 'a' && strcmp(name, "changelog.0.mfs") == 0) {
         return changelog_open(name);
     }
-    char variant[PATH_MAX];
-    bool has_variant = active && mode[0] == 'r' && are_chunk_jobs_paused()
-        && snprintf(variant, sizeof variant, "%s.paused", name) < PATH_MAX && access(variant, F_OK) == 0;
-    return _IO_fopen(has_variant ? variant : name, mode);
+    return _IO_fopen(name, mode);
 }
 
 EXPORTED FILE *fopen64(const char *name, const char *mode) {

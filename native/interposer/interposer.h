@@ -49,7 +49,8 @@
 /* For values that the agent only observes, and that need no ordering. */
 #define REPORT(field, value) __atomic_store_n(&(field), (value), __ATOMIC_RELAXED)
 
-enum role { NO_CONNECTION, METALOGGER, CLIENT, AGENT, CHUNKSERVER };
+/* The output to a metalogger or a placeholder chunkserver is never held. */
+enum role { NO_CONNECTION, METALOGGER, CLIENT, AGENT, CHUNKSERVER, PLACEHOLDER };
 
 /* The output of a connection before an offset may be sent as soon as a version is released. */
 struct mark {
@@ -150,12 +151,7 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
 /* main_loop.c */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);
 void main_loop_catch_up(void);
-void main_loop_reload(void);
 void main_loop_unpark(struct connection *connection);
-
-static inline bool are_chunk_jobs_paused(void) {
-    return status->disconnections != LOAD(control->reviewed_disconnections);
-}
 
 static inline int system_close(int fd) {
     return (int) syscall(SYS_close, (long) fd);

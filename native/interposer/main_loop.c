@@ -8,7 +8,6 @@
  */
 #include "interposer.h"
 
-#include <signal.h>
 #include <sys/epoll.h>
 
 /* A connection without input for this long is parked. Parking and unparking it costs three system calls. */
@@ -66,12 +65,6 @@ void main_loop_catch_up(void) {
         received_at = now;
         REPORT(status->polled_at, now);
     }
-}
-
-/* Makes mfsmaster reload its configuration in the next iteration of its loop, even if replies are held. */
-void main_loop_reload(void) {
-    raise(SIGHUP);
-    signal_at = clock_nanos(CLOCK_BOOTTIME) - MAX_SIGNAL_DELAY;
 }
 
 /* Must precede the closing of the descriptor, because a forked child may keep the socket open (epoll(7)). */

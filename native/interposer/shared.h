@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_2"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_3"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -43,8 +43,7 @@ struct control {
      */
     int64_t turn_end;
 
-    int64_t reviewed_disconnections; /* the chunk jobs are paused while this differs from status->disconnections */
-    int64_t backdated_seconds;       /* mfsmaster's start time is set back by this much */
+    int64_t backdated_seconds; /* mfsmaster's start time is set back by this much */
 
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
@@ -61,7 +60,6 @@ struct status {
     int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
-    int64_t disconnections;            /* how often a registered chunkserver has disconnected */
 };
 
 /*

@@ -185,17 +185,6 @@ int control_release_deletions(struct link *link, int64_t serial) {
     return 0;
 }
 
-/* Returns how often a registered chunkserver has disconnected. */
-int64_t control_disconnections(const struct link *link) {
-    return LOAD(link->status->disconnections);
-}
-
-/* Ends the pause of the chunk jobs at mfsmaster's next reload, unless there have been further disconnections. */
-int control_resume_chunk_jobs(struct link *link, int64_t disconnections) {
-    STORE(link->control->reviewed_disconnections, disconnections);
-    return 0;
-}
-
 /* Sets mfsmaster's start time back. Has no effect once mfsmaster listens. */
 int control_backdate_start(struct link *link, int64_t seconds) {
     STORE(link->control->backdated_seconds, seconds);

@@ -88,12 +88,6 @@ static uint64_t standby_keys[2][2];
 static FILE *entries;
 static int64_t next_version;
 
-static volatile sig_atomic_t reloads;
-
-static void count_reload(int number __attribute__((unused))) {
-    reloads++;
-}
-
 static int port_of(int fd) {
     struct sockaddr_in address = {0};
     socklen_t length = sizeof address;
@@ -223,7 +217,6 @@ static void start_unattached(void) {
         port_of(listeners[CHUNKSERVER]), port_of(listeners[AGENT]));
     snprintf(path, sizeof path, "%s/socket", directory);
     CHECK(result == 0 && setenv(CHANNEL_VARIABLE, path, 1) == 0);
-    CHECK(signal(SIGHUP, count_reload) != SIG_ERR);
     active = agent_connect();
     CHECK(active && unlink(path) == 0 && rmdir(directory) == 0);
     entries = changelog_open("/dev/null");

@@ -410,50 +410,38 @@ static void signal_waits_for_at_most_a_second(void) {
     CHECK(turn() == 2 && got(client, ""));
 }
 
-/* Chunk jobs and the start time */
+/* Placeholder chunkservers and the start time */
 
-/* Returns whether a reload would read the paused variant of the configuration. */
-static bool reads_paused_variant(void) {
-    char name[] = "/tmp/mfsha-configuration-XXXXXX", variant[64];
-    CHECK(close(mkstemp(name)) == 0);
-    snprintf(variant, sizeof variant, "%s.paused", name);
-    CHECK(symlink("/dev/zero", variant) == 0);
-    FILE *file = fopen(name, "r");
-    bool paused = fgetc(file) != EOF;
-    CHECK(fclose(file) == 0 && unlink(name) == 0 && unlink(variant) == 0);
-    return paused;
+/* Lets mfsmaster read the registration of a chunkserver in two pieces. */
+static void read_registration(struct peer *peer, uint8_t port, size_t split) {
+    uint8_t input[REGISTER_BEGIN_BYTES] = {[3] = CSTOMA_REGISTER, [7] = 55, [8] = REGISTER_BEGIN, [18] = port};
+    CHECK(write(peer->remote, input, sizeof input) == sizeof input);
+    await_input(peer->fd);
+    CHECK(read(peer->fd, input, split) == (ssize_t) split);
+    CHECK(read(peer->fd, input, sizeof input) == (ssize_t) (sizeof input - split));
 }
 
-static void lose_chunkserver(bool registered) {
-    struct peer *peer = accept_peer(CHUNKSERVER);
-    if (registered) {
-        offer(peer, "master_ack");
-        CHECK(got(peer, "master_ack"));
-    }
-    CHECK(close(peer->fd) == 0);
-    peer_count--;
-}
-
-static void chunk_jobs_are_paused_until_the_agent_has_reviewed_the_last_disconnection(void) {
-    lose_chunkserver(false);
-    CHECK(reloads == 0 && !reads_paused_variant());
-    lose_chunkserver(true);
-    CHECK(reloads == 1 && reads_paused_variant());
-    const int64_t reviewed = control_disconnections(&agent);
-    lose_chunkserver(true);
-    control_resume_chunk_jobs(&agent, reviewed);
-    CHECK(reloads == 1 && reads_paused_variant());
-    control_resume_chunk_jobs(&agent, control_disconnections(&agent));
-    CHECK(!reads_paused_variant());
-}
-
-static void pause_of_the_chunk_jobs_does_not_wait_for_held_replies(void) {
-    test_time += SECOND;
-    lose_chunkserver(true);
+static void output_to_a_placeholder_is_never_held(void) {
     log_entry();
-    offer(client, "reply:1");
-    raise_signal();
-    CHECK(turn() == 2 && got(client, ""));
+    for (size_t split = 1; split < REGISTER_BEGIN_BYTES; split++) {
+        struct peer *peer = accept_peer(CHUNKSERVER);
+        read_registration(peer, 0, split);
+        offer(peer, "master_ack");
+        test_time += MAX_HOLD;
+        offer(peer, "nop");
+        CHECK(got(peer, "master_ack nop") && peer->error == 0);
+        CHECK(close(peer->fd) == 0);
+        peer_count--;
+    }
+}
+
+static void real_chunkserver_cannot_become_a_placeholder(void) {
+    log_entry();
+    read_registration(server, 1, 1);
+    offer(server, "master_ack");
+    read_registration(server, 0, 1);
+    offer(server, "nop");
+    CHECK(got(server, ""));
 }
 
 static void start_time_is_backdated_and_the_clock_lags_for_as_long(void) {
@@ -809,8 +797,8 @@ int main(void) {
     RUN(signal_and_new_requests_wait_until_the_held_replies_are_sent);
     RUN(signal_does_not_wait_for_a_steady_stream_of_later_commands);
     RUN(signal_waits_for_at_most_a_second);
-    RUN(chunk_jobs_are_paused_until_the_agent_has_reviewed_the_last_disconnection);
-    RUN(pause_of_the_chunk_jobs_does_not_wait_for_held_replies);
+    RUN(output_to_a_placeholder_is_never_held);
+    RUN(real_chunkserver_cannot_become_a_placeholder);
     RUN_UNATTACHED(start_time_is_backdated_and_the_clock_lags_for_as_long);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);

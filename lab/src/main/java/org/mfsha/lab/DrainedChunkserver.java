@@ -64,8 +64,8 @@ public final class DrainedChunkserver {
                 () -> lab.queryMaster(
                         OldFiles.TIMEOUT,
                         master -> master.chunkservers().servers().stream()
-                                .anyMatch(
-                                        server -> server.endpoint().equals(instance.endpoint()) && server.hasDisks())));
+                                .anyMatch(server -> server.endpoint().equals(instance.endpoint())
+                                        && server.disks().hasRegular())));
         var files = new OldFiles(lab, HOST, goal);
         Await.until("chunks on the new chunkserver", OldFiles.TIMEOUT, () -> {
             files.write(FILES_PER_STEP);

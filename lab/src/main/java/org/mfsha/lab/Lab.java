@@ -28,7 +28,6 @@ import org.mfsha.lab.system.Mounts;
 import org.mfsha.lab.system.NetworkNamespace;
 import org.mfsha.lab.system.Signals;
 import org.mfsha.moosefs.wire.ChunkserverList;
-import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
@@ -487,24 +486,23 @@ public final class Lab implements AutoCloseable {
      */
     public void awaitChunkserverDisks(int count, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        Optional<String> drained = DrainedChunkserver.of(this).map(Host::address);
         Await.until(count + " chunkservers to report their disks", timeout, () -> {
             ChunkserverList list = queryMaster(timeout, MasterProbe::chunkservers);
             return list.servers().stream()
-                            .filter(Chunkserver::hasDisks)
-                            .filter(server -> !drained.equals(Optional.of(server.address())))
+                            .filter(server -> server.disks().hasRegular())
                             .count()
                     == count;
         });
     }
 
     /** Sends requests to a master. */
-    interface MasterQuery<T> {
+    public interface MasterQuery<T> {
+        /** Returns the result of the requests. */
         T ask(MasterProbe master) throws IOException;
     }
 
     /** Queries the master at the virtual IP. The timeout applies to connecting and to each request. */
-    <T> T queryMaster(Duration timeout, MasterQuery<T> query) throws IOException, InterruptedException {
+    public <T> T queryMaster(Duration timeout, MasterQuery<T> query) throws IOException, InterruptedException {
         var master = new InetSocketAddress(VIRTUAL_IP, spec.ports().clients());
         Host origin = hosts(HostKind.CLIENT).stream().findFirst().orElse(hosts().getLast());
         return origin.namespace().call(() -> {

@@ -20,6 +20,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.AddressRemap;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -49,6 +50,10 @@ public final class KnownChunkservers {
     /** For each disconnected chunkserver, when it was first listed as such. */
     @GuardedBy("this")
     private final Map<InetSocketAddress, Long> missedAt = new HashMap<>();
+
+    /** The number of chunks that were missing when all chunkservers were last seen with their disks. */
+    @GuardedBy("this")
+    private long lostChunks;
 
     /** Reads the settings about chunkservers from an mfsmaster.cfg. */
     public void configure(Path masterCfg) throws IOException {
@@ -84,6 +89,23 @@ public final class KnownChunkservers {
         for (InetSocketAddress server : absentSince.keySet()) {
             missedAt.putIfAbsent(server, now);
         }
+    }
+
+    /**
+     * Records the counts of copies. Every voter does so, because a new leader cannot tell which chunks were already
+     * missing before its predecessor's host was lost.
+     *
+     * @param chunks must have been read after the list
+     */
+    public synchronized void recordCounts(ChunkserverList list, ChunkProgress chunks) {
+        if (list.unusable().isEmpty() && !chunks.registering() && !chunks.disconnecting()) {
+            lostChunks = chunks.missingChunks();
+        }
+    }
+
+    /** Returns how many chunks have become missing since all chunkservers were last present; 0 if they are now. */
+    public synchronized long chunksOnAbsentServers(ChunkserverList list, ChunkProgress chunks) {
+        return list.unusable().isEmpty() ? 0 : Math.max(0, chunks.missingChunks() - lostChunks);
     }
 
     /** Returns the endpoints that have been disconnected for so long that no write in progress can use them. */

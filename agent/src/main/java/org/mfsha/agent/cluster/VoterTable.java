@@ -46,6 +46,11 @@ public final class VoterTable {
         return reports(node, VoterReport::lost);
     }
 
+    /** Returns whether a reachable candidate runs a release that does not know placeholder chunkservers. */
+    public boolean hasOlderCandidate(ClusterConfig cluster) {
+        return cluster.candidates().stream().anyMatch(node -> reports(node, report -> !report.knowsPlaceholders()));
+    }
+
     /** Returns whether all other voters are reachable, and none has ever accepted an epoch. */
     public boolean isNew(ClusterConfig cluster) {
         return otherVoters(cluster).allMatch(node -> reports(node, report -> !report.established()));

@@ -1,11 +1,11 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
 import org.mfsha.agent.config.MasterConfig;
@@ -16,6 +16,7 @@ import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.config.MasterUser;
+import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.PacketChannel;
 
@@ -35,9 +36,15 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
     /**
      * {@code CSTOMA_REGISTER}, step 60, without authorization. An mfsmaster with an {@code AUTH_CODE} replies with a
      * challenge and logs nothing. MooseFS 4 accepts no other request from a new chunkserver (matocsserv.c,
-     * matocsserv_register and matocsserv_gotpacket; 3.0.117 and 4.59.2).
+     * matocsserv_register and matocsserv_gotpacket; 3.0.117 and 4.59.2). The port, which follows the version and the address, is not that of a
+     * placeholder chunkserver, whose replies are never held.
      */
-    private static final Packet REGISTRATION = new Packet(100, Arrays.copyOf(new byte[] {60}, 55));
+    private static final Packet REGISTRATION = new Packet(
+            100,
+            ByteBuffer.allocate(55)
+                    .put((byte) 60)
+                    .putShort(9, (short) ChunkserverList.DEFAULT_PORT)
+                    .array());
 
     private static final String STANDARD_BUILD = "install a standard build of a tested MooseFS version";
 

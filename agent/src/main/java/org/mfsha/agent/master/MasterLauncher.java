@@ -53,8 +53,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *   <li>{@code MATOML_LISTEN_HOST} is the node address if the operator has restricted this setting. Standbys replicate
  *       through the node address, which remains when the virtual IP is removed.
  *   <li>{@code REPLICATIONS_DELAY_INIT} disables chunk replication until the chunkservers have registered after a
- *       takeover. MooseFS would count the delay from the start of the process. A second file always disables it, for
- *       {@link Interposer#disconnections}.
+ *       takeover. MooseFS would count the delay from the start of the process.
  *   <li>{@code CHUNKS_WRITE_REP_LIMIT} is 0 for the same period with MooseFS 3. The end of a write starts a replication
  *       regardless of the delay, even to a chunkserver that has yet to register its copy. That replication fails, and
  *       mfsmaster forgets the copy (chunks.c, chunk_unlock and chunk_got_replicate_status, 3.0.117).
@@ -437,6 +436,11 @@ public final class MasterLauncher {
         return timer.duration(latestConfigured);
     }
 
+    /** Returns the password of the chunkservers, as of the latest start or reload of an mfsmaster. */
+    public Optional<String> authCode() {
+        return latestConfigured.value(MasterConfigFile.AUTH_CODE);
+    }
+
     /** Applies the operator's setting for a timer from the next reload of this replica's mfsmaster. */
     public void endOverride(StartupTimer timer, Path replicaDir) throws IOException {
         endedOverrides.put(timer, replicaDir);
@@ -474,8 +478,6 @@ public final class MasterLauncher {
         overrides.put(
                 MasterConfigFile.CLIENTS_HOST, isPublic && config.virtualIps().size() > 1 ? "*" : address);
         MasterConfigFile derived = ChangelogSaveMode.withForegroundWrites(configured.with(overrides));
-        MasterConfigFile paused = derived.with(Map.of(MasterConfigFile.REPLICATIONS_DELAY_INIT, NEVER_SECONDS));
-        ConfigStore.writeForMaster(files.pausedConfiguration(replicaDir), paused.text(), ownership());
         ConfigStore.writeForMaster(files.configuration(replicaDir), derived.text(), ownership());
         revisionsRead.put(replicaDir, written);
     }

@@ -6,7 +6,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 final class KnownChunkserversTest {
@@ -14,11 +16,31 @@ final class KnownChunkserversTest {
 
     private final KnownChunkservers known = new KnownChunkservers();
 
+    private static ChunkserverList.Chunkserver server(boolean connected) {
+        return new ChunkserverList.Chunkserver(
+                "10.0.0.1", 9422, new MooseVersion(4, 59, 2), connected, false, connected ? Disks.REGULAR : Disks.NONE);
+    }
+
     private Collection<Long> list(boolean connected, long version, long seconds) {
-        var server = new ChunkserverList.Chunkserver(
-                "10.0.0.1", 9422, new MooseVersion(4, 59, 2), connected, false, connected);
-        known.accept(new ChunkserverList(List.of(server)), version, seconds * SECOND);
+        known.accept(new ChunkserverList(List.of(server(connected))), version, seconds * SECOND);
         return known.absentSince(seconds * SECOND).values();
+    }
+
+    private long countWaiting(boolean connected, long missing, boolean registering) {
+        var list = new ChunkserverList(List.of(server(connected)));
+        var chunks = new ChunkProgress(0, 0, 0, missing, registering, false, 2, 2, 1);
+        known.recordCounts(list, chunks);
+        return known.chunksOnAbsentServers(list, chunks);
+    }
+
+    @Test
+    void chunkThatWasMissingBeforeDoesNotWaitForAnAbsentChunkserver() {
+        assertThat(countWaiting(true, 1, false)).isZero();
+        assertThat(countWaiting(false, 1, false)).isZero();
+        assertThat(countWaiting(false, 61, false)).isEqualTo(60);
+
+        assertThat(countWaiting(true, 61, true)).isZero();
+        assertThat(countWaiting(false, 61, false)).isEqualTo(60);
     }
 
     @Test

@@ -38,6 +38,15 @@ final class VoterTableTest {
     }
 
     @Test
+    void candidateOfTheReleaseWithoutPlaceholdersIsOlder() {
+        table.accept("m2", new VoterReport(true, false));
+        assertThat(table.hasOlderCandidate(cluster)).isFalse();
+
+        table.accept("m3", new VoterReport(true, false, 1));
+        assertThat(table.hasOlderCandidate(cluster)).isTrue();
+    }
+
+    @Test
     void blankVoterOfEstablishedClusterHasLostItsDisk() {
         table.accept("m2", new VoterReport(true, false));
 

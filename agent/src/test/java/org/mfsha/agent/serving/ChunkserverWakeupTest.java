@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 final class ChunkserverWakeupTest {
@@ -36,7 +37,12 @@ final class ChunkserverWakeupTest {
 
     private Chunkserver server(String address, boolean connected) {
         return new Chunkserver(
-                address, listener.socket().getLocalPort(), new MooseVersion(4, 59, 2), connected, false, connected);
+                address,
+                listener.socket().getLocalPort(),
+                new MooseVersion(4, 59, 2),
+                connected,
+                false,
+                connected ? Disks.REGULAR : Disks.NONE);
     }
 
     private boolean accepts() throws IOException {

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Tests when a leader without chunkservers reports an outage. */
@@ -20,7 +21,8 @@ final class ChunkserverWatchTest {
 
     private static Optional<List<Chunkserver>> servers(Boolean... connected) {
         return Optional.of(Stream.of(connected)
-                .map(each -> new Chunkserver("10.0.0.1", 9422, new MooseVersion(4, 57, 5), each, false, each))
+                .map(each -> new Chunkserver(
+                        "10.0.0.1", 9422, new MooseVersion(4, 57, 5), each, false, each ? Disks.REGULAR : Disks.NONE))
                 .toList());
     }
 

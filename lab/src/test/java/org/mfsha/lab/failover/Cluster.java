@@ -23,6 +23,8 @@ import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Test fixture for a lab that runs agents, with methods to query and control the cluster and to wait for its state. */
 public final class Cluster implements AutoCloseable {
@@ -316,6 +318,19 @@ public final class Cluster implements AutoCloseable {
     /** Declares that the test provokes the {@link Lab#incidents} which contain this text. */
     public void expectIncident(String text) {
         expectedIncidents.add(text);
+    }
+
+    /** Returns the list of the mfsmaster at the virtual IP. */
+    public ChunkserverList chunkservers() throws IOException, InterruptedException {
+        return lab.queryMaster(TIMEOUT, MasterProbe::chunkservers);
+    }
+
+    /** Waits until mfsmaster lists exactly this many placeholder chunkservers, and all are connected. */
+    public void awaitPlaceholders(int count) throws IOException, InterruptedException, TimeoutException {
+        Await.until(count + " placeholder chunkservers", TIMEOUT, () -> {
+            List<ChunkserverList.Chunkserver> listed = chunkservers().placeholders();
+            return listed.size() == count && listed.stream().allMatch(ChunkserverList.Chunkserver::connected);
+        });
     }
 
     /** Removes the lab, and fails if there was an unexpected incident. */

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.system.Commands;
 
 /** Tests the return to plain MooseFS with interruptions. {@code GuideLabTest} covers the steps that need systemd. */
@@ -17,6 +18,9 @@ class LeaveLabTest extends SharedClusterTests {
     @Test
     void interruptedLeaveResumesAndPlainMasterServesNewestMetadata() throws Exception {
         Host host = cluster.lab().host(leader);
+        cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
+        Files.writeString(cluster.lab().mount("client1").resolve("first"), "content");
+        cluster.awaitPlaceholders(MooseFs.selected().version().major() >= 4 ? 2 : 0);
         Files.writeString(host.var("mfs/changelog.7.mfs"), "outdated");
         Files.writeString(host.var("mfs/chunkserverid.mfs"), "belongs to a chunkserver");
         assertThat(leave(standby, "--master")).contains("this node is not the leader");
@@ -60,6 +64,8 @@ class LeaveLabTest extends SharedClusterTests {
                 directory.resolve("mfsmaster.log"));
         assertThat(cluster.lab().mount("client2").resolve("last")).hasContent("content");
         assertThat(cluster.lab().leader()).isEmpty();
+        assertThat(cluster.chunkservers().placeholders()).isEmpty();
+        assertThat(cluster.chunkservers().servers()).hasSameSizeAs(cluster.lab().chunkserverHosts());
 
         Path otherInstallation = cluster.lab().host(standby).var("mfs");
         Files.writeString(otherInstallation.resolve("metadata.mfs"), "outdated");

@@ -16,7 +16,6 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
-import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests that the disruptive commands keep the quorum, the failover, the second copy and the chunk copies. */
@@ -147,7 +146,7 @@ class RiskLabTest extends SharedClusterTests {
         return cluster.lab().host("client1").namespace().call(() -> {
             try (MasterProbe probe = MasterProbe.connect(master, Cluster.TIMEOUT)) {
                 return probe.chunkservers().servers().stream()
-                        .filter(Chunkserver::hasDisks)
+                        .filter(server -> server.disks().hasRegular())
                         .count();
             }
         });

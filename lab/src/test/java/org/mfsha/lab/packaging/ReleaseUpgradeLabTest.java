@@ -43,6 +43,9 @@ class ReleaseUpgradeLabTest {
 
     private static final int PROGRESS_OPERATIONS = 100;
 
+    private static final int CHUNKSERVERS = 2;
+    private static final int PLACEHOLDERS = 2;
+
     private Hosts hosts;
     private GuideRunner runner;
     private Workload workload;
@@ -114,6 +117,7 @@ class ReleaseUpgradeLabTest {
         checkPlannedStep("the upgrade of the leader", "m2", 4);
         run(OPERATIONS, steps.subList(1, steps.size()));
         checkPlannedStep("the guide's last steps", "m1", 5);
+        awaitListedChunkservers(CHUNKSERVERS + PLACEHOLDERS);
 
         hosts.replacePackageFile(PackageFile.previousRelease());
         install("m2", command);
@@ -122,6 +126,7 @@ class ReleaseUpgradeLabTest {
         checkPlannedStep("the downgrade of the leader", "m2", 6);
         install("w1", command);
         checkPlannedStep("the downgrade of the witness", "m2", 6);
+        awaitListedChunkservers(CHUNKSERVERS);
         for (String host : Hosts.NAMES) {
             assertThat(runningVersion(host)).isEqualTo(previous);
         }
@@ -157,6 +162,19 @@ class ReleaseUpgradeLabTest {
                 curl -sf --retry 30 --retry-delay 1 --retry-all-errors -o /tmp/metrics localhost:9431/metrics
                 grep -oP '^mfsha_info.*version="\\K[^"]+' /tmp/metrics
                 """);
+    }
+
+    /** Sends CLTOMA_CSERV_LIST, whose reply has 73 bytes for each entry with MooseFS 4 (csdb.c, csdb_servlist_data). */
+    private void awaitListedChunkservers(int count) throws Exception {
+        String script = """
+                exec 3<>/dev/tcp/mfsmaster/9421
+                printf '\\0\\0\\1\\364\\0\\0\\0\\0' >&3
+                head -c 8 <&3 | od -An -j 4 -t u4 --endian=big
+                """;
+        Await.until(
+                count + " entries in the list of chunkservers",
+                Hosts.TIMEOUT,
+                () -> hosts.machine("w1").run("bash", "-c", script).strip().equals(Integer.toString(73 * count)));
     }
 
     private void awaitLeader(String leader) throws Exception {

@@ -36,7 +36,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_2";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_3";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -54,10 +54,6 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_subscribe", INT, POINTER, LONG, INT, INT, INT, INT, POINTER);
     private static final NativeFunction RELEASE_DELETIONS =
             SynchronousLibrary.bind("control_release_deletions", INT, POINTER, LONG);
-    private static final NativeFunction DISCONNECTIONS =
-            SynchronousLibrary.bind("control_disconnections", LONG, POINTER);
-    private static final NativeFunction RESUME_CHUNK_JOBS =
-            SynchronousLibrary.bind("control_resume_chunk_jobs", INT, POINTER, LONG);
     private static final NativeFunction BACKDATE_START =
             SynchronousLibrary.bind("control_backdate_start", INT, POINTER, LONG);
     private static final NativeFunction START_TURN = SynchronousLibrary.bind("control_start_turn", INT, POINTER, LONG);
@@ -237,16 +233,6 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public void startRegistrationTurn(long endNanos) {
         callIfOpen(START_TURN, link, endNanos);
-    }
-
-    /** Returns how often a registered chunkserver has disconnected. Each time, the library pauses the chunk jobs. */
-    public long disconnections() {
-        return callIfOpen(DISCONNECTIONS, link);
-    }
-
-    /** Ends the pause of the chunk jobs at the next reload, if {@link #disconnections} still has this value then. */
-    public void resumeChunkJobs(long disconnections) {
-        callIfOpen(RESUME_CHUNK_JOBS, link, disconnections);
     }
 
     /** Sets the start time of MooseFS 4 back, in whole seconds. Has no effect once mfsmaster listens. */

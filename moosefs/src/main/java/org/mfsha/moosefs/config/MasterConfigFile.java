@@ -29,6 +29,9 @@ public final class MasterConfigFile {
     /** Limits the concurrent replications to one chunkserver. Reloaded on SIGHUP (chunks.c, chunk_reload). */
     public static final String CHUNKS_WRITE_REP_LIMIT = "CHUNKS_WRITE_REP_LIMIT";
 
+    /** The password of the chunkservers. Reloaded on SIGHUP (matocsserv.c). */
+    public static final String AUTH_CODE = "AUTH_CODE";
+
     /** With the value 1, every changelog entry is written to the file immediately. Reloaded on SIGHUP (changelog.c). */
     public static final String CHANGELOG_SAVE_MODE = "CHANGELOG_SAVE_MODE";
 

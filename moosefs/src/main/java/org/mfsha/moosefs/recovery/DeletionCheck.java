@@ -14,6 +14,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
@@ -92,8 +93,10 @@ public final class DeletionCheck {
         servers = list.servers();
         sources = Set.copyOf(connectedFrom);
         serversBySource.clear();
-        everyConnectionIsListed =
-                servers.stream().filter(Chunkserver::connected).count() >= connectedFrom.size();
+        everyConnectionIsListed = Stream.concat(servers.stream(), list.placeholders().stream())
+                        .filter(Chunkserver::connected)
+                        .count()
+                >= connectedFrom.size();
         listIsComplete = registeredAt.isPresent() && requestedAt - registeredAt.getAsLong() >= 0;
     }
 

@@ -13,6 +13,7 @@ package org.mfsha.moosefs.wire;
  *     4, up to five before (matocsserv.c and chunks.c, NEWCHUNKDELAY)
  * @param disconnecting whether the counts may still include copies on a chunkserver or a disk that has just been lost
  * @param highestMissingGoal the highest goal of a missing chunk; 0 if none is missing
+ * @param highestGoal the highest goal of any chunk; 0 if there is no chunk
  * @param fewestCopies the lowest number of copies of a chunk that has some, but fewer than its goal;
  *     {@link Integer#MAX_VALUE} if there is no such chunk
  */
@@ -24,6 +25,7 @@ public record ChunkProgress(
         boolean registering,
         boolean disconnecting,
         int highestMissingGoal,
+        int highestGoal,
         int fewestCopies) {
     /** The matrix has a row for each goal and a column for each number of copies, both from 0 to 10. */
     private static final int MATRIX_SIZE = 11;
@@ -40,6 +42,7 @@ public record ChunkProgress(
         long endangered = 0;
         long missing = 0;
         int highestMissingGoal = 0;
+        int highestGoal = 0;
         int fewestCopies = Integer.MAX_VALUE;
         for (int goal = 1; goal < MATRIX_SIZE; goal++) {
             for (int copies = 0; copies < MATRIX_SIZE; copies++) {
@@ -48,6 +51,7 @@ public record ChunkProgress(
                 expected += chunks * goal;
                 endangered += copies == 1 && goal > 1 ? chunks : 0;
                 missing += copies == 0 ? chunks : 0;
+                highestGoal = chunks > 0 ? goal : highestGoal;
                 if (chunks > 0 && copies == 0) {
                     highestMissingGoal = goal;
                 } else if (chunks > 0 && copies < goal) {
@@ -63,6 +67,7 @@ public record ChunkProgress(
                 (flags & CHUNKSERVERS_CONNECTING) != 0,
                 (flags & CHUNKSERVERS_DISCONNECTING) != 0,
                 highestMissingGoal,
+                highestGoal,
                 fewestCopies);
     }
 }

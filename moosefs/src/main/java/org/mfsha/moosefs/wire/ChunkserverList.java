@@ -12,17 +12,43 @@ import java.util.List;
  * promoted master therefore lists the expected chunkservers as disconnected until they reconnect. A chunkserver counts
  * as connected as soon as its registration <em>starts</em> (matocsserv.c, csdb_new_connection). This list does not show
  * whether it has reported all its chunks; see {@link ChunkProgress}.
+ *
+ * @param servers the real chunkservers
+ * @param placeholders the entries of {@link PlaceholderChunkserver}s, which no other method considers
  */
-public record ChunkserverList(List<Chunkserver> servers) {
+public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> placeholders) {
     /** The default of CSSERV_LISTEN_PORT, at which a chunkserver accepts clients and other chunkservers. */
     public static final int DEFAULT_PORT = 9422;
 
     private static final int ENTRY_BYTES = 69;
     private static final int LONGER_ENTRY_BYTES = ENTRY_BYTES + 4;
 
-    /** Copies the list. */
+    /** Copies the lists. */
     public ChunkserverList {
         servers = List.copyOf(servers);
+        placeholders = List.copyOf(placeholders);
+    }
+
+    /** Creates a list without placeholders. */
+    public ChunkserverList(List<Chunkserver> servers) {
+        this(servers, List.of());
+    }
+
+    /** The space that a chunkserver has reported. An operator marks a disk for removal in mfshdd.cfg(5). */
+    public enum Disks {
+        /** It is not connected, has not finished scanning a disk yet, or has lost all disks. */
+        NONE,
+        /** It has regular disks, and no chunk on a disk that is marked for removal. */
+        REGULAR,
+        /** It has regular disks, and chunks on a disk that is marked for removal. */
+        SOME_MARKED,
+        /** All its disks are marked for removal. */
+        ALL_MARKED;
+
+        /** Returns whether it has a disk that may receive new copies. */
+        public boolean hasRegular() {
+            return this == REGULAR || this == SOME_MARKED;
+        }
     }
 
     /**
@@ -33,10 +59,10 @@ public record ChunkserverList(List<Chunkserver> servers) {
      * @param version its MooseFS version; 0.0.0 if it is not connected
      * @param connected whether its registration has started and its connection is still open
      * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
-     * @param hasDisks whether it has reported any space, which it does not until it has scanned a disk
+     * @param disks the kinds of its disks
      */
     public record Chunkserver(
-            String address, int port, MooseVersion version, boolean connected, boolean maintenance, boolean hasDisks) {
+            String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
         public String endpoint() {
             return address + ":" + port;
@@ -51,7 +77,7 @@ public record ChunkserverList(List<Chunkserver> servers) {
     /** Returns the chunkservers whose copies the master cannot know, because they are absent or have no disk yet. */
     public List<Chunkserver> unusable() {
         return servers.stream()
-                .filter(server -> !server.connected() || !server.hasDisks())
+                .filter(server -> !server.connected() || server.disks() == Disks.NONE)
                 .toList();
     }
 
@@ -74,10 +100,12 @@ public record ChunkserverList(List<Chunkserver> servers) {
         }
         PayloadReader in = new PayloadReader(context, packet);
         List<Chunkserver> servers = new ArrayList<>();
+        List<Chunkserver> placeholders = new ArrayList<>();
         while (in.remaining() > 0) {
-            servers.add(parseEntry(in, masterVersion.hasExtendedReplies()));
+            Chunkserver entry = parseEntry(in, masterVersion.hasExtendedReplies());
+            (entry.port() == PlaceholderChunkserver.PORT ? placeholders : servers).add(entry);
         }
-        return new ChunkserverList(servers);
+        return new ChunkserverList(servers, placeholders);
     }
 
     private static Chunkserver parseEntry(PayloadReader in, boolean hasTwoAddresses) throws ProtocolException {
@@ -87,13 +115,20 @@ public record ChunkserverList(List<Chunkserver> servers) {
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
         int port = in.i32() >>> Short.SIZE; // followed by the id
-        boolean hasDisks = false;
-        for (int kind = 0; kind < 2; kind++) { // regular disks, and those that are marked for removal
-            in.skip(8); // used space
-            hasDisks |= in.i64() != 0;
-            in.skip(4); // chunks
-        }
+        Disks disks = parseDisks(in);
         in.skip(4 + 4 + 4 + 4 + 1); // errors, load, grace, labels, removal status
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, hasDisks);
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks);
+    }
+
+    private static Disks parseDisks(PayloadReader in) throws ProtocolException {
+        in.skip(8); // used space
+        boolean regular = in.i64() != 0;
+        in.skip(4 + 8); // chunks, and the used space of the disks that are marked for removal
+        boolean marked = in.i64() != 0;
+        boolean hasMarkedChunks = in.i32() != 0;
+        if (regular) {
+            return hasMarkedChunks ? Disks.SOME_MARKED : Disks.REGULAR;
+        }
+        return marked ? Disks.ALL_MARKED : Disks.NONE;
     }
 }

@@ -1,8 +1,6 @@
 package org.mfsha.moosefs.wire;
 
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -21,7 +19,6 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class MasterProbe implements AutoCloseable {
     private static final int MAX_PAYLOAD_BYTES = 5_000_000; // enough for the longest possible chunkserver list
 
-    private static final int LOOPBACK_TIMEOUT_MILLIS = 100;
     private static final Duration FIRST_TIMER = Duration.ofMillis(1_100);
 
     private final PacketChannel channel;
@@ -65,20 +62,8 @@ public final class MasterProbe implements AutoCloseable {
      */
     public static MasterProbe connectLocally(InetSocketAddress master, Duration requestTimeout) throws IOException {
         return new MasterProbe(
-                new PacketChannel(openLocally(master, requestTimeout), MAX_PAYLOAD_BYTES), requestTimeout);
-    }
-
-    /**
-     * Some firewalls admit 127.0.0.1 only to 127.0.0.0/8. They admit the master's own address as part of its network.
-     */
-    private static TcpConnection openLocally(InetSocketAddress master, Duration timeout) throws IOException {
-        int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
-        try {
-            return TcpConnection.open(
-                    new Route(Inet4Address.ofLiteral("127.0.0.1"), master), Math.min(millis, LOOPBACK_TIMEOUT_MILLIS));
-        } catch (IOException _) {
-            return TcpConnection.open(new Route(master.getAddress(), master), millis);
-        }
+                new PacketChannel(TcpConnection.openLocally(master, requestTimeout), MAX_PAYLOAD_BYTES),
+                requestTimeout);
     }
 
     /**
@@ -91,14 +76,12 @@ public final class MasterProbe implements AutoCloseable {
      */
     public static Duration initialize(InetSocketAddress master) {
         long deadline = System.nanoTime() + FIRST_TIMER.toNanos();
-        try (TcpConnection connection = openLocally(master, FIRST_TIMER)) {
+        try (TcpConnection connection = TcpConnection.openLocally(master, FIRST_TIMER)) {
             connection.shutdownOutput();
             var channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
-            while (System.nanoTime() - deadline < 0) {
-                var _ = channel.receive(Duration.ofNanos(deadline - System.nanoTime()));
+            if (channel.awaitEnd(Duration.ofNanos(deadline - System.nanoTime()))) {
+                return Duration.ZERO;
             }
-        } catch (EOFException _) {
-            return Duration.ZERO;
         } catch (IOException _) {
             // A firewall blocks the connection, or the master has exited. Other checks report both.
         }
@@ -141,6 +124,18 @@ public final class MasterProbe implements AutoCloseable {
         MooseVersion master = masterVersion();
         return ChunkserverList.parse(
                 exchangeLocked(Packet.empty(Packet.CSERV_LIST), Packet.CSERV_LIST_REPLY), master, channel.peer());
+    }
+
+    /**
+     * Removes a disconnected chunkserver from the master's list (matoclserv.c, matoclserv_cserv_command). The master
+     * ignores the request if that chunkserver is connected or unknown.
+     */
+    public void removeChunkserver(InetSocketAddress listed) throws IOException {
+        ByteBuffer request = ByteBuffer.allocate(7)
+                .put((byte) 0) // MFS_CSSERV_COMMAND_REMOVE
+                .put(listed.getAddress().getAddress())
+                .putShort((short) listed.getPort());
+        var _ = exchangeLocked(new Packet(Packet.CSSERV_COMMAND, request.array()), Packet.CSSERV_COMMAND + 1);
     }
 
     /** Requests the list of connected clients. */

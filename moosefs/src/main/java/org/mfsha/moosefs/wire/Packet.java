@@ -62,6 +62,10 @@ public record Packet(int type, byte[] payload) {
 
     /** {@code MATOCL_CHUNKS_MATRIX}: a byte of progress flags, then tables. */
     public static final int CHUNKS_MATRIX_REPLY = 517;
+
+    /** {@code CLTOMA_CSSERV_COMMAND}: {@code command:8 ip:32 port:16}. */
+    public static final int CSSERV_COMMAND = 524;
+
     /** {@code CLTOMA_MASS_RESOLVE_PATHS}: {@code inode:32}, repeated. */
     public static final int RESOLVE_PATHS = 536;
 

@@ -162,6 +162,19 @@ public final class PacketChannel implements AutoCloseable {
         }
     }
 
+    /** Discards all packets until the peer closes the connection, and returns false if it does not do so in time. */
+    boolean awaitEnd(Duration timeout) throws IOException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try {
+            while (System.nanoTime() - deadline < 0) {
+                var _ = receive(Duration.ofNanos(deadline - System.nanoTime()));
+            }
+            return false;
+        } catch (EOFException _) {
+            return true;
+        }
+    }
+
     /** Returns whether unread data has arrived; false if the connection is closed. Thread-safe. */
     public boolean hasInput() {
         return connection.hasInput();

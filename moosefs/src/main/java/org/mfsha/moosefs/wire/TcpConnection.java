@@ -2,13 +2,17 @@ package org.mfsha.moosefs.wire;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.OptionalInt;
 
 /** A {@link PacketChannel.Connection} over a plain TCP socket. */
 final class TcpConnection implements PacketChannel.Connection {
+    private static final int LOOPBACK_TIMEOUT_MILLIS = 100;
+
     private final Socket socket;
     private final String peer;
     private final InputStream input;
@@ -31,6 +35,20 @@ final class TcpConnection implements PacketChannel.Connection {
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
+        }
+    }
+
+    /**
+     * Connects to a master on this host. The connection cannot reach another host that has taken the address over. Some
+     * firewalls admit 127.0.0.1 only to 127.0.0.0/8. They admit the master's own address as part of its network.
+     */
+    static TcpConnection openLocally(InetSocketAddress master, Duration timeout) throws IOException {
+        int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+        try {
+            return open(
+                    new Route(Inet4Address.ofLiteral("127.0.0.1"), master), Math.min(millis, LOOPBACK_TIMEOUT_MILLIS));
+        } catch (IOException _) {
+            return open(new Route(master.getAddress(), master), millis);
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 import org.mfsha.moosefs.wire.MooseVersion;
 
@@ -26,7 +27,7 @@ class DeletionCheckTest {
     private long now;
 
     private static Chunkserver server(int host, int port, boolean connected) {
-        return new Chunkserver("10.0.0." + host, port, new MooseVersion(4, 59, 2), connected, false, true);
+        return new Chunkserver("10.0.0." + host, port, new MooseVersion(4, 59, 2), connected, false, Disks.REGULAR);
     }
 
     private void registered(Chunkserver... servers) {

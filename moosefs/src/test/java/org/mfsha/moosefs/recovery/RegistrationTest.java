@@ -11,6 +11,7 @@ import org.mfsha.moosefs.recovery.Registration.Progress;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 final class RegistrationTest {
@@ -35,11 +36,11 @@ final class RegistrationTest {
                         new MooseVersion(4, 59, 2),
                         servers.charAt(i) == '+' || servers.charAt(i) == 's',
                         servers.charAt(i) == 'm',
-                        servers.charAt(i) == '+'))
+                        servers.charAt(i) == '+' ? Disks.REGULAR : Disks.NONE))
                 .toList();
         registration.observe(
                 new ChunkserverList(list),
-                new ChunkProgress(copies, 1_000, 0, 0, registering, false, 0, 1),
+                new ChunkProgress(copies, 1_000, 0, 0, registering, false, 0, 2, 1),
                 nanos(millis));
         return registration.progress(nanos(millis));
     }

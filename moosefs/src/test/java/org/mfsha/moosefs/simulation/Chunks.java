@@ -46,7 +46,9 @@ final class Chunks {
     private final Set<Chunkserver> cutOff = new LinkedHashSet<>();
     private long spaceKnownAt = Long.MAX_VALUE;
     private boolean replicating;
-    private boolean jobsPaused;
+
+    /** The number of full chunkservers without chunks, which the leader has registered. */
+    int placeholders;
 
     Chunks(Simulation simulation, Master master) {
         this.simulation = simulation;
@@ -110,9 +112,6 @@ final class Chunks {
     void disconnect(Chunkserver server) {
         if (links.remove(server) != null) {
             events.trace(0, () -> "mfsmaster drops " + server);
-            if (master.isAlive()) {
-                simulation.leader().ifPresent(Leader::reviewChunkJobs);
-            }
             new HashMap<>(states).forEach((id, state) -> {
                 state.needsNewVersion |= state.copies.remove(server) != null;
                 finish(id, server, false);
@@ -291,25 +290,21 @@ final class Chunks {
         repeat(events.between(30 * SECOND, 300 * SECOND), 300 * SECOND, this::loopOverChunks);
     }
 
-    /** Stops or continues the loops. A write still starts the replication of its own chunk (chunk_do_fast_job). */
-    void pauseJobs(boolean paused) {
-        jobsPaused = paused;
-    }
-
     private void repeat(long delay, long interval, Runnable job) {
         events.after(delay, () -> {
             if (master.isAlive()) {
-                if (!jobsPaused) {
-                    job.run();
-                }
+                job.run();
                 repeat(interval, interval, job);
             }
         });
     }
 
-    /** Accepts a version that is off by one if enough copies are there (chunk_do_jobs). */
+    /**
+     * Accepts a version that is off by one if enough copies are there (chunk_do_jobs). MooseFS 4 lowers the goal to the
+     * number of connected chunkservers, including full ones.
+     */
     private void loopOverChunks() {
-        int enough = simulation.settings.major() == 4 ? Math.min(goal, links.size()) : goal;
+        int enough = simulation.settings.major() == 4 ? Math.min(goal, links.size() + placeholders) : goal;
         metadata.chunks.forEach((id, chunk) -> {
             int best = bestVersion(id);
             if (validCopies(id).isEmpty()
@@ -319,7 +314,7 @@ final class Chunks {
                     && Math.abs(best - chunk.version) == 1
                     && !master.isLocked(id)) {
                 if (best < chunk.version) {
-                    simulation.ledger.versionLowered(metadata, id);
+                    simulation.ledger.versionLowered(metadata, id, copies(id).size());
                 }
                 master.logVersion(id, best);
                 state(id).needsNewVersion = true;
@@ -348,6 +343,14 @@ final class Chunks {
             }
         }
         return new ChunkProgress(
-                registered, expected, 0, missing, isRegistering(), false, missing > 0 ? goal : 0, fewest);
+                registered,
+                expected,
+                0,
+                missing,
+                isRegistering(),
+                false,
+                missing > 0 ? goal : 0,
+                expected > 0 ? goal : 0,
+                fewest);
     }
 }

@@ -10,7 +10,7 @@ enum Invariant {
     NO_STALE_READ,
     /** A chunk with confirmed data is neither erased nor set back to an outdated copy. */
     NO_ERASED_CHUNK,
-    /** mfsmaster does not accept the outdated copy of a replicated chunk while a chunkserver has the current one. */
+    /** mfsmaster does not accept fewer outdated copies than the goal while a chunkserver has the current one. */
     NO_REVERTED_CHUNK,
     /** A takeover leaves no file or snapshot with a chunk that exists nowhere, unless it reports that chunk. */
     CHUNKS_EXIST,

@@ -4,14 +4,15 @@ import static org.mfsha.moosefs.simulation.Events.MILLI;
 
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.AppendRisks;
-import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.PlaceholderPolicy;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -20,6 +21,7 @@ import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -42,7 +44,7 @@ final class Leader {
     private final Predecessor predecessor;
     private final RecoveryPolicy policy;
     private final Registration registration;
-    private final ChunkJobPolicy chunkJobs = new ChunkJobPolicy(Duration.ZERO);
+    private final PlaceholderPolicy placeholders = new PlaceholderPolicy();
     private final Set<Long> notCarriedOver;
     private final Map<Long, Duration> departed;
     private final Set<Long> awaitedClients;
@@ -81,6 +83,7 @@ final class Leader {
                 new Registration.Expectation(
                         awaitedChunkservers.size(), predecessor.lostHost, Duration.ofSeconds(6), Duration.ofMinutes(1)),
                 now);
+        monitorChunks();
         poll();
         tick();
     }
@@ -125,33 +128,43 @@ final class Leader {
         progress = registration.progress(events.now());
         if (progress.finished() && !finished) {
             events.trace(0, () -> "registration has finished");
+            updatePlaceholders();
             master.chunks.allowReplication();
-            reviewChunkJobs();
             registration.replicationAllowed(events.now());
         }
         events.after(Math.clamp((events.now() - master.startedAt) / 20, 20 * MILLI, 500 * MILLI), this::poll);
     }
 
+    private MooseVersion version() {
+        return MooseVersion.ofWire(Wire.version(simulation.settings.major()));
+    }
+
     private ChunkserverList chunkservers() {
-        var version = MooseVersion.ofWire(Wire.version(simulation.settings.major()));
-        return new ChunkserverList(simulation.chunkservers.stream()
-                .map(server -> new ChunkserverList.Chunkserver(
-                        server.address(), 9422, version, master.chunks.isConnected(server), false, true))
-                .toList());
+        var placeholder = new ChunkserverList.Chunkserver("0.0.0.1", 0, version(), true, false, Disks.REGULAR);
+        return new ChunkserverList(
+                simulation.chunkservers.stream()
+                        .map(server -> new ChunkserverList.Chunkserver(
+                                server.address(),
+                                9422,
+                                version(),
+                                master.chunks.isConnected(server),
+                                false,
+                                Disks.REGULAR))
+                        .toList(),
+                Collections.nCopies(master.chunks.placeholders, placeholder));
     }
 
-    /** Pauses the chunk jobs until the policy allows them, as the interposer and {@code ChunkMonitor} do. */
-    void reviewChunkJobs() {
-        master.chunks.pauseJobs(true);
-        events.after(0, this::pollChunkJobs);
-    }
-
-    private void pollChunkJobs() {
-        if (chunkJobs.decide(chunkservers(), master.chunks.progress(), events.now()) == ChunkJobPolicy.Decision.RUN) {
-            master.chunks.pauseJobs(false);
-        } else if (master.isAlive()) {
-            events.after(Events.SECOND, this::pollChunkJobs);
+    /** Polls as {@code ChunkMonitor} does. */
+    private void monitorChunks() {
+        if (master.isAlive()) {
+            updatePlaceholders();
+            events.after(Events.SECOND, this::monitorChunks);
         }
+    }
+
+    private void updatePlaceholders() {
+        master.chunks.placeholders = placeholders.decide(new PlaceholderPolicy.Sample(
+                version(), chunkservers(), master.chunks.progress(), progress.finished(), false));
     }
 
     private void tick() {

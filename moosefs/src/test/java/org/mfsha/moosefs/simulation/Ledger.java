@@ -393,12 +393,12 @@ final class Ledger {
     }
 
     /** Records that mfsmaster itself has undone a logged version change, which an absent chunkserver may have. */
-    void versionLowered(Metadata metadata, long chunkId) {
+    void versionLowered(Metadata metadata, long chunkId, int outdatedCopies) {
         if (!copies(chunkId, metadata.chunk(chunkId).version).isEmpty()) {
             metadata.files.forEach((inode, file) -> {
                 if (file.chunks.containsValue(chunkId)) {
                     require(
-                            simulation.settings.goal() == 1,
+                            outdatedCopies >= simulation.settings.goal(),
                             Invariant.NO_REVERTED_CHUNK,
                             inode,
                             () -> "mfsmaster has accepted an outdated copy of chunk " + chunkId);

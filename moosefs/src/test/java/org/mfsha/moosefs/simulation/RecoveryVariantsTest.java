@@ -53,9 +53,9 @@ final class RecoveryVariantsTest {
             RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
             # A version is repaired only when that is safe.
             ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 1783
-            # The chunk jobs wait for the current copy. This is rare too. Search only seeds with MooseFS 4, two
+            # A small site has placeholder chunkservers. This is rare too. Search only seeds with MooseFS 4, two
             # chunkservers, goal 2 and Settings.chunkserverFaults = 90.
-            ChunkJobPolicy, decide, isAtRisk, false, NO_REVERTED_CHUNK, 34024
+            PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, 34024
             # The handover waits for absent clients.
             RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 180
             """)

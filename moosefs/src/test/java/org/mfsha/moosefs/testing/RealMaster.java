@@ -27,6 +27,7 @@ public final class RealMaster implements AutoCloseable {
     private final String host;
     private final List<Path> mounts = new ArrayList<>();
     private Process process;
+    private String settings = "";
 
     private RealMaster(Path home, Path data, String host) {
         this.home = home;
@@ -55,13 +56,29 @@ public final class RealMaster implements AutoCloseable {
         return master;
     }
 
+    /** Stops mfsmaster, and starts it with further lines in mfsmaster.cfg. */
+    public void restartWith(String lines) throws IOException, InterruptedException {
+        stop();
+        settings = lines + "\n";
+        start();
+    }
+
+    /** Starts mfsmaster, which restores the metadata from its checkpoints and changelogs. */
     public void start() throws IOException, InterruptedException {
+        start("-fa");
+    }
+
+    /** Starts mfsmaster as its systemd unit does, so that it loads only {@code metadata.mfs}. */
+    public void startWithoutRestore() throws IOException, InterruptedException {
+        start("-f");
+    }
+
+    private void start(String options) throws IOException, InterruptedException {
         Files.writeString(home.resolve("exports.cfg"), "* / rw,alldirs,maproot=0:0\n* . rw\n");
-        Files.writeString(home.resolve("mfsmaster.cfg"), config());
+        Files.writeString(home.resolve("mfsmaster.cfg"), config() + settings);
         process = new ProcessBuilder(
                         BINARY.toString(),
-                        "-f",
-                        "-a",
+                        options,
                         "-c",
                         home.resolve("mfsmaster.cfg").toString())
                 .redirectErrorStream(true)

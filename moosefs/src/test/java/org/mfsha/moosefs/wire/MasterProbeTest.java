@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 
 class MasterProbeTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
@@ -33,10 +35,25 @@ class MasterProbeTest {
             MooseVersion none = new MooseVersion(0, 0, 0);
             assertThat(servers.servers())
                     .containsExactly(
-                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false, true),
-                            new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false, false),
-                            new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true, false));
+                            new ChunkserverList.Chunkserver("10.0.0.1", 9422, master, true, false, Disks.REGULAR),
+                            new ChunkserverList.Chunkserver("10.0.0.2", 9422, none, false, false, Disks.NONE),
+                            new ChunkserverList.Chunkserver("10.0.0.3", 9422, none, false, true, Disks.NONE));
             assertThat(servers.allConnected()).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 0, REGULAR", "1, 1, 0, REGULAR", "1, 1, 1, SOME_MARKED", "0, 1, 0, ALL_MARKED", "0, 0, 0, NONE"})
+    void decodesKindsOfDisks(long regularSpace, long markedSpace, int markedChunks, Disks expected) throws Exception {
+        var master = new MooseVersion(4, 59, 2);
+        byte[] list = ByteBuffer.wrap(server(master.toWire(), 1, 4))
+                .putLong(24, regularSpace)
+                .putLong(44, markedSpace)
+                .putInt(52, markedChunks)
+                .array();
+        try (FakeMaster fake = masterReplying(master, Packet.CSERV_LIST_REPLY, list);
+                MasterProbe probe = MasterProbe.connect(fake.address(), LONG_TIMEOUT)) {
+            assertThat(probe.chunkservers().servers().getFirst().disks()).isEqualTo(expected);
         }
     }
 
@@ -76,7 +93,8 @@ class MasterProbeTest {
                 });
                 MasterProbe probe = MasterProbe.connect(master.address(), LONG_TIMEOUT)) {
             assertThat(probe.chunkProgress())
-                    .isEqualTo(new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, false, 3, 1));
+                    .isEqualTo(
+                            new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, false, 3, 3, 1));
         }
     }
 

@@ -39,6 +39,7 @@ import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
@@ -265,7 +266,8 @@ final class LeaderProbe {
     /** A failure does not make the leader unreachable, because mfsmaster has just replied. */
     private void listChunkservers(MasterProbe master) {
         try {
-            var _ = cluster.chunkservers().update(master);
+            ChunkserverList list = cluster.chunkservers().update(master);
+            cluster.chunkservers().recordCounts(list, master.chunkProgress());
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not list the chunkservers: {0}", e.getMessage());
         }

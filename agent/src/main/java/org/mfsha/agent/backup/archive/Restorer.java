@@ -31,14 +31,20 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.ids.IssuedIds;
 import org.mfsha.moosefs.takeover.replay.CheckpointRepair;
+import org.mfsha.moosefs.takeover.replay.PlaceholderRemoval;
 import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 
 /**
  * Restores a given version of the metadata into an empty directory, using an unmodified mfsmaster. A corrupt segment is
  * reported, and other segments are used in its place if possible. The result reserves the identifiers that were issued
- * after that version; see {@link IssuedIds}. Not thread-safe.
+ * after that version; see {@link IssuedIds}. It lists no placeholder chunkservers. Not thread-safe.
  */
 public final class Restorer {
+    /** The warning for the operator if {@link PlaceholderRemoval} cannot read a checkpoint. */
+    public static final String PLACEHOLDERS_REMAIN = "WARNING: MooseFS is newer than mfsha, which cannot remove its"
+            + " placeholder chunkservers from this metadata. If a plain mfsmaster lists chunkservers with port 0, remove"
+            + " them with MooseFS's web interface.";
+
     private static final Duration TIMEOUT = Duration.ofDays(2);
 
     private final MasterFiles master;
@@ -222,9 +228,14 @@ public final class Restorer {
         if (restored.sections().isEmpty()) {
             throw new IOException(restored.path() + " contains no metadata sections");
         }
+        if (!PlaceholderRemoval.apply(restored.path())) {
+            output.accept(PLACEHOLDERS_REMAIN);
+        }
+        ownership.apply(restored.path());
         Path file = destination.resolve("metadata.mfs");
         Path reserved = destination.resolve("reserved.tmp"); // mfsmaster's user can modify the working directory.
-        if (issued.reserveIn(restored, reserved, Instant.now().getEpochSecond())) {
+        if (issued.reserveIn(
+                MetadataFile.open(restored.path()), reserved, Instant.now().getEpochSecond())) {
             ownership.apply(reserved);
             DurableFile.install(reserved, file);
         } else {

@@ -41,6 +41,7 @@ import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.takeover.replay.PlaceholderRemoval;
 
 /**
  * Executes the steps of {@code mfsha leave} on this host, as {@link LeaveRules} decides. Every step can be repeated.
@@ -304,6 +305,9 @@ public final class NodeLeave {
         Files.deleteIfExists(temporary);
         if (rules.metadata().isPresent() || !tryLink(temporary, metadata)) {
             DurableFile.createUnsynced(temporary, Files.getPosixFilePermissions(metadata), Content.of(metadata));
+        }
+        if (!PlaceholderRemoval.apply(temporary)) {
+            output.accept(Restorer.PLACEHOLDERS_REMAIN);
         }
         ownership.apply(temporary);
         DurableFile.fsyncFile(temporary);

@@ -113,12 +113,12 @@ public final class PeerCodec {
                         out.writeUTF(setting.getValue());
                     }
                 }
-                case PeerMessage.VoterReport(boolean established, boolean lost, boolean recordsDeletions) -> {
+                case PeerMessage.VoterReport(boolean established, boolean lost, int level) -> {
                     out.writeByte(VOTER);
                     out.writeBoolean(established);
                     out.writeBoolean(lost);
-                    if (recordsDeletions) {
-                        out.writeBoolean(true);
+                    if (level > 0) {
+                        out.writeByte(level);
                     }
                 }
                 case Deletions(var kind, long serial, var running, var finished) -> {
@@ -159,7 +159,7 @@ public final class PeerCodec {
                 case CONNECTIONS -> readConnections(in);
                 case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
                 case SETTINGS -> readSettings(in);
-                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean(), in.read() > 0);
+                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean(), Math.max(0, in.read()));
                 case DELETIONS -> new Deletions(readKind(in), in.readLong(), readDeletions(in), readDeletions(in));
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
                 case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));

@@ -81,12 +81,26 @@ public sealed interface PeerMessage {
      *
      * @param established whether the sender has ever accepted an epoch
      * @param lost whether the sender has no voter state although it is a voter of an existing cluster
-     * @param recordsDeletions whether the sender understands {@link Deletions}; false for release 0.1.0
+     * @param level identifies the features of the sender's release, from 0 to 255: 0 for release 0.1.0, 1 for releases
+     *     up to 0.5.0, and 2 since then
      */
-    record VoterReport(boolean established, boolean lost, boolean recordsDeletions) implements PeerMessage {
+    record VoterReport(boolean established, boolean lost, int level) implements PeerMessage {
+        private static final int DELETIONS_LEVEL = 1;
+        private static final int PLACEHOLDERS_LEVEL = 2;
+
         /** Creates a report of this release. */
         public VoterReport(boolean established, boolean lost) {
-            this(established, lost, true);
+            this(established, lost, PLACEHOLDERS_LEVEL);
+        }
+
+        /** Returns whether the sender understands {@link Deletions}. */
+        public boolean recordsDeletions() {
+            return level >= DELETIONS_LEVEL;
+        }
+
+        /** Returns whether the sender can tell placeholder chunkservers from real ones. */
+        public boolean knowsPlaceholders() {
+            return level >= PLACEHOLDERS_LEVEL;
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -48,7 +49,6 @@ import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
-import org.mfsha.moosefs.recovery.ChunkJobPolicy;
 import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -132,6 +132,7 @@ public final class Recovery implements AutoCloseable {
     private final KnownChunkservers chunkservers;
     private final TakeoverHistory history;
     private final Interposer interposer;
+    private final BooleanSupplier olderCandidate;
     private final Optional<ProxySockets> sockets;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -145,6 +146,8 @@ public final class Recovery implements AutoCloseable {
     private Recovery(
             VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
         this.interposer = interposer;
+        this.olderCandidate = () ->
+                cluster.health().voters().hasOlderCandidate(cluster.members().cluster());
         this.virtualIp = virtualIp;
         this.history = cluster.history();
         this.deletions = cluster.deletions();
@@ -259,18 +262,18 @@ public final class Recovery implements AutoCloseable {
                 virtualIp, deletions, chunkservers, new DeletionCheck(expectation.replicationTimeout(), now), closed);
         var unverified =
                 new UnverifiedChunks(virtualIp, previous.chunks().unverified(), history.hasRecentUnverifiedChunks());
-        var jobs = new ChunkJobPolicy(expectation.replicationTimeout());
-        var copies = new ChunkMonitor(virtualIp, interposer, chunkservers, jobs, unverified, () -> {
-            launcher.allowReplication(replicaDir);
-            reload.run();
-        });
-        var monitor = new RegistrationMonitor(
-                virtualIp, expectation, verifier, chunkservers, () -> copies.start(closed), closed);
+        var copies = new ChunkMonitor(
+                virtualIp, chunkservers, placeholdersOf(promoted, launcher), olderCandidate, unverified, () -> {
+                    launcher.allowReplication(replicaDir);
+                    reload.run();
+                });
+        var monitor =
+                new RegistrationMonitor(virtualIp, expectation, verifier, chunkservers, copies::onRegistered, closed);
         var move = new PortMove(virtualIp, () -> launcher.allowClients(replicaDir), reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
                 opened, move::prepare, move::start, policy, pacing, monitor::progress, formerAddresses()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacing));
-        Thread thread = Workers.unstarted("recovery-proxy", () -> run(loop, move, polling, now));
+        Thread thread = Workers.unstarted("recovery-proxy", () -> run(copies, loop, move, polling, now));
         running = Optional.of(new Running(now, monitor, verifier, copies, loop, move, thread));
         thread.start();
         Workers.startOptional(
@@ -282,6 +285,17 @@ public final class Recovery implements AutoCloseable {
         Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
     }
 
+    /** Returns placeholders that outlast this recovery, because mfsmaster may run jobs until it has stopped. */
+    private Placeholders placeholdersOf(Standby promoted, MasterLauncher launcher) {
+        var chunkserverPort = new InetSocketAddress(
+                virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
+        var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
+        var _ = promoted.master()
+                .stopped()
+                .thenRun(() -> Workers.startVirtual("close-placeholders", placeholders::close));
+        return placeholders;
+    }
+
     /** Returns nothing at a large site, where the list may lack the newest mounts. */
     private List<InetAddress> formerAddresses() {
         return formerClients.size() >= VirtualIp.LISTED_PER_SECOND
@@ -291,7 +305,8 @@ public final class Recovery implements AutoCloseable {
                         .toList();
     }
 
-    private void run(Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
+    private void run(ChunkMonitor copies, Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
+        copies.start(closed);
         try {
             Duration unsafe = MasterProbe.initialize(new InetSocketAddress(
                     virtualIp.clientEndpoint().getAddress(), virtualIp.ports().privateClients()));

@@ -22,6 +22,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.ClientList;
 import org.mfsha.moosefs.wire.ClientList.Client;
 import org.mfsha.moosefs.wire.MasterInfo;
@@ -103,17 +104,24 @@ public final class FindingExamples {
                         List.of(new Listener(9430, 5, "java"), new Listener(9421, 77, "mfsmaster")),
                         9430,
                         OptionalLong.empty()),
-                serving(List.of(new Chunkserver("10.77.0.31", 9422, NEW, false, false, true)), List.of(), true),
-                serving(List.of(new Chunkserver("10.77.0.31", 9422, OLD, true, false, true)), List.of(), false),
                 serving(
-                        List.of(new Chunkserver("10.77.0.31", 9422, new MooseVersion(4, 59, 2), true, false, true)),
+                        List.of(new Chunkserver("10.77.0.31", 9422, NEW, false, false, Disks.REGULAR)),
+                        List.of(),
+                        true),
+                serving(
+                        List.of(new Chunkserver("10.77.0.31", 9422, OLD, true, false, Disks.REGULAR)),
+                        List.of(),
+                        false),
+                serving(
+                        List.of(new Chunkserver(
+                                "10.77.0.31", 9422, new MooseVersion(4, 59, 2), true, false, Disks.REGULAR)),
                         List.of(),
                         false),
                 serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD)), false),
                 new ChunkserverAccessCheck(serving(List.of(), List.of(), false), List.of("10.77.0.31:9422")),
                 new MovingPeersCheck(
                         serving(
-                                List.of(new Chunkserver("10.0.0.100", 9422, NEW, true, false, true)),
+                                List.of(new Chunkserver("10.0.0.100", 9422, NEW, true, false, Disks.REGULAR)),
                                 List.of(new Client(1, "10.0.0.100", NEW)),
                                 false),
                         List.of(Inet4Address.ofLiteral("10.0.0.100"))),

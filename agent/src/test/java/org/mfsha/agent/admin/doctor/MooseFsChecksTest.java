@@ -26,6 +26,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.ClientList;
 import org.mfsha.moosefs.wire.ClientList.Client;
 import org.mfsha.moosefs.wire.MasterInfo;
@@ -103,7 +104,7 @@ final class MooseFsChecksTest {
         private static final MooseVersion VERSION = new MooseVersion(4, 59, 2);
 
         private ServingCheck check(MasterInfo master, boolean connected) {
-            Chunkserver server = new Chunkserver("10.77.0.31", 9422, VERSION, connected, false, true);
+            Chunkserver server = new Chunkserver("10.77.0.31", 9422, VERSION, connected, false, Disks.REGULAR);
             return new ServingCheck(master, new ChunkserverList(List.of(server)), new ClientList(List.of()));
         }
 
@@ -157,9 +158,10 @@ final class MooseFsChecksTest {
                     new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
                     new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
                     new Client(1, "10.77.0.42", master.version())));
-            var older = new ChunkserverList(List.of(new Chunkserver("10.77.0.31", 9422, VERSION, true, false, true)));
+            var older = new ChunkserverList(
+                    List.of(new Chunkserver("10.77.0.31", 9422, VERSION, true, false, Disks.REGULAR)));
             var same = new ChunkserverList(
-                    List.of(new Chunkserver("10.77.0.31", 9422, master.version(), true, false, true)));
+                    List.of(new Chunkserver("10.77.0.31", 9422, master.version(), true, false, Disks.REGULAR)));
 
             assertThat(onlyFinding(new ServingCheck(master, older, clients)).summary())
                     .isEqualTo("some chunkservers are older than mfsmaster 4.60.0: 10.77.0.31 (4.59.2)");

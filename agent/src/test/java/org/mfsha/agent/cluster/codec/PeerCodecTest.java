@@ -160,9 +160,9 @@ final class PeerCodecTest {
     void voterReportOfFirstReleaseDoesNotOfferToRecordDeletions() throws IOException {
         byte[] current = PeerCodec.encode(new PeerMessage.VoterReport(true, false));
 
-        assertThat(PeerCodec.decode(current)).isEqualTo(new PeerMessage.VoterReport(true, false, true));
+        assertThat(PeerCodec.decode(current)).isEqualTo(new PeerMessage.VoterReport(true, false, 2));
         assertThat(PeerCodec.decode(Arrays.copyOf(current, current.length - 1)))
-                .isEqualTo(new PeerMessage.VoterReport(true, false, false));
+                .isEqualTo(new PeerMessage.VoterReport(true, false, 0));
     }
 
     @Test

@@ -65,7 +65,7 @@ final class RandomPeerMessages {
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
         all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
-        all.add(new PeerMessage.VoterReport(true, false, false));
+        all.add(new PeerMessage.VoterReport(true, false, 0));
         for (var kind : PeerMessage.Deletions.Kind.values()) {
             var deletion = new Deletion(anyLong() >>> Short.SIZE, anyLong());
             all.add(new PeerMessage.Deletions(

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
 import org.mfsha.moosefs.files.MetadataException;
@@ -13,6 +14,7 @@ import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
+import org.mfsha.moosefs.wire.PlaceholderChunkserver;
 
 /**
  * Tracks the addresses at which the known chunkservers accept clients (csdb.c, csdb_mr_op, 3.0.117 to 4.59.2).
@@ -75,8 +77,10 @@ public final class ChunkserverTracker implements Tracker {
     @Override
     public void acceptUnknown(ChangelogEntry entry) {}
 
-    /** Returns the addresses at which the known chunkservers accept clients. */
+    /** Returns the addresses at which the known chunkservers accept clients. Placeholder chunkservers have none. */
     public Set<InetSocketAddress> endpoints() {
-        return Set.copyOf(ids.keySet());
+        return ids.keySet().stream()
+                .filter(endpoint -> endpoint.getPort() != PlaceholderChunkserver.PORT)
+                .collect(Collectors.toUnmodifiableSet());
     }
 }

@@ -1,0 +1,107 @@
+package org.mfsha.moosefs.recovery;
+
+import java.util.function.Predicate;
+import org.mfsha.moosefs.wire.ChunkProgress;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.ChunkserverList.Disks;
+import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.PlaceholderChunkserver;
+
+/**
+ * Decides how many {@linkplain PlaceholderChunkserver placeholder chunkservers} the leader registers with its
+ * mfsmaster. One instance serves one mfsmaster. Not thread-safe.
+ *
+ * <p>If a chunk has no valid copy, and as many outdated ones as its goal, mfsmaster declares those current. It does so
+ * even if the current copy is on an absent chunkserver. MooseFS 4 first lowers the goal to the number of connected
+ * chunkservers (chunks.c, chunk_do_jobs; 4.57.5 and 4.59.2), so that a single outdated copy is enough at a small site.
+ * With as many placeholders as the highest goal, no goal is lowered, whichever real chunkservers mfsmaster counts.
+ *
+ * <p>The placeholders are registered before any fault, so the protection does not depend on the agent's reaction. They
+ * are left out only where they would do harm; see docs/design/recovery.md, "Outdated copies".
+ */
+public final class PlaceholderPolicy {
+    /** A site with this many hosts is small whatever its goals are, because one fault can leave a single host. */
+    private static final int SMALL_SITE_HOSTS = 3;
+
+    /** MooseFS 4 allows no higher goal (MFSCommunication.h, MAXLABELSCNT), apart from erasure coding. */
+    private static final int MAX_PLACEHOLDERS = 9;
+
+    /** Whether all chunkservers have been connected without a break since every chunk last had all its copies. */
+    private boolean repaired;
+
+    /**
+     * The state of the site at one moment.
+     *
+     * @param master the version of mfsmaster
+     * @param chunks must have been read after the list, so that the counts cover every chunkserver in it
+     * @param registered whether the wait for the chunkservers after the takeover has ended
+     * @param olderCandidate whether a candidate runs a release that would take the placeholders for lost chunkservers
+     */
+    public record Sample(
+            MooseVersion master,
+            ChunkserverList list,
+            ChunkProgress chunks,
+            boolean registered,
+            boolean olderCandidate) {}
+
+    /**
+     * Returns the number of placeholders that should be registered, from 0 to 9. Call this when mfsmaster starts to
+     * listen, and then about once a second.
+     */
+    public int decide(Sample sample) {
+        ChunkserverList list = sample.list();
+        repaired = isRepaired(list, sample.chunks());
+        if (sample.master().major() < 4 || (sample.registered() && mayWithdraw(sample))) {
+            return 0;
+        }
+        int servers = list.servers().size();
+        int goal = sample.chunks().highestGoal();
+        // Until the chunkservers have registered, the site is assumed to have all that mfsmaster lists.
+        boolean needed = servers > 1 && goal > 1 && (sample.registered() || !isLarge(sample, _ -> true));
+        // A chunk has at most one outdated copy on each chunkserver, so a higher number would add nothing.
+        int wanted = needed ? Math.min(goal, servers + 1) : 0;
+        // The number does not follow a falling goal, because each disconnection empties the chunk caches of all mounts.
+        return Math.min(Math.max(wanted, list.placeholders().size()), MAX_PLACEHOLDERS);
+    }
+
+    /**
+     * The result stays true while mfsmaster moves chunks away from a disk, and while it processes the disconnection of
+     * the placeholders. Neither leaves an outdated copy.
+     */
+    private boolean isRepaired(ChunkserverList list, ChunkProgress chunks) {
+        if (!list.unusable().isEmpty() || chunks.registering()) {
+            return false;
+        }
+        return repaired
+                || (!chunks.disconnecting()
+                        && chunks.fewestCopies() >= list.servers().size());
+    }
+
+    private boolean mayWithdraw(Sample sample) {
+        if (sample.list().servers().size() < 2) {
+            // mfsmaster forgets an absent chunkserver after some days. It may still have the missing chunks.
+            return repaired && sample.chunks().missingChunks() == 0;
+        }
+        return isLarge(sample, server -> server.disks().hasRegular())
+                || (repaired && (sample.olderCandidate() || isReplacingDisk(sample.list())));
+    }
+
+    /** Returns whether the loss of any one host leaves enough chunkservers for the highest goal. */
+    private static boolean isLarge(Sample sample, Predicate<Chunkserver> counts) {
+        long hosts = sample.list().servers().stream()
+                .filter(counts)
+                .map(Chunkserver::address)
+                .distinct()
+                .count();
+        return hosts > Math.max(SMALL_SITE_HOSTS, sample.chunks().highestGoal());
+    }
+
+    /**
+     * To move a copy to another disk of the same chunkserver, mfsmaster deletes it first. It does so only if every
+     * connected chunkserver has a copy, which a placeholder never has (chunks.c, DELETED_MFR_COPY_TO_MAKE_SPACE).
+     */
+    private static boolean isReplacingDisk(ChunkserverList list) {
+        return list.servers().stream().anyMatch(server -> server.disks() == Disks.SOME_MARKED);
+    }
+}

@@ -1,0 +1,156 @@
+package org.mfsha.moosefs.wire;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Registers with an mfsmaster on this host as a chunkserver that has one byte of space, is full, and has no chunks.
+ * mfsmaster counts such a chunkserver when it limits a chunk's goal, but never chooses it for a copy (matocsserv.c,
+ * matocsserv_recalculate_server_counters and matocsserv_getservers_wrandom; 4.57.5 and 4.59.2). Not thread-safe.
+ *
+ * <p>Placeholder N has the address 0.0.0.N, which no host can have (RFC 1122, 3.2.1.3). Only its {@link #PORT}
+ * identifies it, because REMAP_BITS can change the address. The messages are those of MFSCommunication.h, 4.59.2.
+ */
+public final class PlaceholderChunkserver implements AutoCloseable {
+    /**
+     * No real chunkserver has this port, and MooseFS's tools do not try to connect to it (dataprovider.py, get_hdds).
+     * The interposer recognizes it too (chunkserver.c).
+     */
+    public static final int PORT = 0;
+
+    private static final int CSTOMA_REGISTER = 100;
+    private static final int CSTOMA_CURRENT_LOAD = 103;
+    private static final int MATOCS_MASTER_ACK = 104;
+    private static final byte REGISTER_BEGIN = 60;
+    private static final byte REGISTER_END = 62;
+    private static final int BEGIN_BYTES = 55;
+    private static final int ACCEPTED = 0;
+    private static final int CHALLENGE = 3;
+    private static final int CHALLENGE_BYTES = 32;
+    private static final int MAX_PAYLOAD_BYTES = 4_096;
+
+    /** The longest timeout that a chunkserver can choose. The placeholder thus outlasts a frozen agent. */
+    private static final int TIMEOUT_SECONDS = 65_535;
+
+    /** The placeholders take the highest IDs, which leaves the IDs of new real chunkservers as they would be. */
+    private static final int END_OF_IDS = 65_536;
+
+    /**
+     * No load, HLSTATUS_OK, and no chunks in transfer. Until mfsmaster gets this, it assumes that the chunkserver scans
+     * its disks, and delays writes and repairs.
+     */
+    private static final Packet IDLE = new Packet(CSTOMA_CURRENT_LOAD, new byte[] {0, 0, 0, 0, 1, 0});
+
+    private final TcpConnection connection;
+    private final PacketChannel channel;
+    private final Duration timeout;
+
+    private PlaceholderChunkserver(TcpConnection connection, Duration timeout) {
+        this.connection = connection;
+        this.channel = new PacketChannel(connection, MAX_PAYLOAD_BYTES);
+        this.timeout = timeout;
+    }
+
+    /**
+     * Connects and registers. mfsmaster counts the placeholder when this method returns.
+     *
+     * @param master mfsmaster's address for chunkservers
+     * @param number from 1 to 255; each placeholder needs its own
+     * @param version mfsmaster's own version, because it limits its features to those of the oldest chunkserver
+     * @param authCode the value of AUTH_CODE in mfsmaster.cfg
+     * @param timeout for connecting, and for each reply
+     * @throws IOException if mfsmaster refuses the registration, or does not reply
+     */
+    public static PlaceholderChunkserver register(
+            InetSocketAddress master, int number, MooseVersion version, Optional<String> authCode, Duration timeout)
+            throws IOException {
+        var placeholder = new PlaceholderChunkserver(TcpConnection.openLocally(master, timeout), timeout);
+        try {
+            placeholder.register(number, version, authCode);
+            return placeholder;
+        } catch (IOException e) {
+            placeholder.close();
+            throw e;
+        }
+    }
+
+    private void register(int number, MooseVersion version, Optional<String> authCode) throws IOException {
+        channel.send(begin(number, version, new byte[0]));
+        byte[] reply = channel.expect(MATOCS_MASTER_ACK, timeout).payload();
+        if (reply.length == 1 + CHALLENGE_BYTES && reply[0] == CHALLENGE && authCode.isPresent()) {
+            channel.send(begin(number, version, response(reply, authCode.get())));
+            reply = channel.expect(MATOCS_MASTER_ACK, timeout).payload();
+        }
+        if (reply.length == 0 || reply[0] != ACCEPTED) {
+            throw new ProtocolException(channel.peer() + " did not accept the registration; check AUTH_CODE");
+        }
+        channel.sendAll(List.of(new Packet(CSTOMA_REGISTER, new byte[] {REGISTER_END}), IDLE));
+    }
+
+    private static Packet begin(int number, MooseVersion version, byte[] response) {
+        ByteBuffer payload = ByteBuffer.allocate(BEGIN_BYTES + response.length)
+                .put(REGISTER_BEGIN)
+                .put(response)
+                .putInt(version.toWire())
+                .putInt(number) // the address
+                .putShort((short) PORT)
+                .putShort((short) TIMEOUT_SECONDS)
+                .putShort((short) (END_OF_IDS - number))
+                .putLong(1) // used space
+                .putLong(1); // total space; the chunks and the disks that are marked for removal stay 0
+        return new Packet(CSTOMA_REGISTER, payload.array());
+    }
+
+    /** Computes the digest of matocsserv.c, matocsserv_check_password. The challenge follows the reply's first byte. */
+    private static byte[] response(byte[] reply, String authCode) {
+        try {
+            MessageDigest md5 = MessageDigest.getInstance("MD5");
+            md5.update(reply, 1, CHALLENGE_BYTES / 2);
+            md5.update(authCode.getBytes(StandardCharsets.ISO_8859_1));
+            md5.update(reply, 1 + CHALLENGE_BYTES / 2, CHALLENGE_BYTES / 2);
+            return md5.digest();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this Java runtime lacks MD5", e);
+        }
+    }
+
+    /**
+     * Discards mfsmaster's keep-alives, and sends one. Does not wait. Call this every few seconds, because
+     * MATOCS_FORCE_TIMEOUT can shorten the placeholder's timeout to 10 s.
+     *
+     * @throws IOException if the connection has ended
+     */
+    public void keepAlive() throws IOException {
+        while (channel.receive(Duration.ofMillis(1)).isPresent()) {
+            // mfsmaster has no commands for a chunkserver without chunks and without space.
+        }
+        channel.send(IDLE);
+    }
+
+    /**
+     * Closes the connection, and waits until mfsmaster has noticed that. The placeholder then remains in its list, and
+     * {@link MasterProbe#removeChunkserver} can remove it.
+     */
+    public void disconnect() throws IOException {
+        try (channel) {
+            connection.shutdownOutput();
+            if (!channel.awaitEnd(timeout)) {
+                throw new SocketTimeoutException(
+                        channel.peer() + " did not close the connection within " + timeout.toMillis() + " ms");
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+    }
+}
