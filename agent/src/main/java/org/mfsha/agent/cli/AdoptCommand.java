@@ -15,7 +15,8 @@ final class AdoptCommand extends SimpleCommand<Api.Adopt> {
     @Option(
             names = "--force",
             description =
-                    "adopt even if clients or chunkservers use another address of this host and will be disconnected")
+                    "adopt even if clients or chunkservers use another address of this host and will be disconnected,"
+                            + " or if an account in the exports cannot be resolved")
     private boolean force;
 
     AdoptCommand() {

@@ -1,9 +1,13 @@
 package org.mfsha.agent.master;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,33 +26,115 @@ import org.mfsha.moosefs.files.DurableFile.Content;
  * {@linkplain #rereadUnlessApplied reread them}.
  *
  * <p>mfsmaster reads copies, never the operator's files, so that an edit has no effect until it has been validated.
- * Thread-safe.
+ * Its copy of the exports has the {@link #accounts} in place of their names. Thread-safe.
  */
 public final class ConfigStore {
+    private static final Logger LOG = System.getLogger(ConfigStore.class.getName());
+
     private final Path masterCfg;
     private final Path file;
-    private volatile Optional<SharedConfig> current = Optional.empty();
+    private final Path accountsFile;
+    private volatile Optional<InEffect> inEffect = Optional.empty();
+    private volatile Optional<Map.Entry<MasterUser, Ownership>> ownership = Optional.empty();
+
+    @GuardedBy("this")
+    private ExportAccounts savedAccounts = ExportAccounts.NONE;
+
+    /** One value, so that mfsmaster never gets the exports of one configuration with the accounts of another. */
+    private record InEffect(SharedConfig config, ExportAccounts accounts) {
+        InEffect {
+            accounts = accounts.limitedTo(config);
+        }
+    }
 
     /**
      * @param masterCfg the operator's mfsmaster.cfg
-     * @param file where the applied configuration is persisted
+     * @param file where the applied configuration is persisted; the accounts are persisted beside it
      */
     ConfigStore(Path masterCfg, Path file) {
         this.masterCfg = masterCfg;
         this.file = file;
+        this.accountsFile = file.resolveSibling("export-accounts");
     }
 
     /** Returns the configuration in effect. Only the first successful call reads from disk. */
     public SharedConfig current() throws IOException {
-        return current.isPresent() ? current.orElseThrow() : load();
+        return inEffect().config();
     }
 
-    private synchronized SharedConfig load() throws IOException {
-        if (current.isEmpty()) {
+    private InEffect inEffect() throws IOException {
+        return inEffect.isPresent() ? inEffect.orElseThrow() : load();
+    }
+
+    private synchronized InEffect load() throws IOException {
+        if (inEffect.isEmpty()) {
+            loadAccounts();
             Optional<List<String>> saved = DurableFile.read(file);
-            current = Optional.of(saved.isPresent() ? SharedConfig.decode(saved.get()) : readOperatorFiles());
+            SharedConfig config = saved.isPresent() ? SharedConfig.decode(saved.get()) : readOperatorFiles();
+            inEffect = Optional.of(new InEffect(config, savedAccounts));
         }
-        return current.orElseThrow();
+        return inEffect.orElseThrow();
+    }
+
+    private synchronized void loadAccounts() {
+        try {
+            savedAccounts = ExportAccounts.decode(DurableFile.read(accountsFile).orElse(List.of()));
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not read {0}, so the accounts are resolved again: {1}", accountsFile, e);
+        }
+    }
+
+    /**
+     * Returns the IDs that mfsmaster gets for the accounts in the exports. Once an account has IDs, only
+     * {@link #install} changes them. No reply of a directory service can therefore change an export in use.
+     */
+    public ExportAccounts accounts() throws IOException {
+        return inEffect().accounts();
+    }
+
+    /**
+     * Adopts the IDs of those accounts that have none yet. The caller must then trigger a reload of mfsmaster.
+     *
+     * @return whether the exports have changed
+     */
+    public synchronized boolean addAccounts(ExportAccounts found) throws IOException {
+        ExportAccounts before = accounts();
+        inEffect = Optional.of(new InEffect(current(), before.withFallback(found)));
+        try {
+            saveAccounts(accounts());
+        } catch (IOException e) {
+            // A full disk must not remove an export. The next call tries again.
+            LOG.log(Level.WARNING, "could not save the IDs of the accounts in {0}: {1}", accountsFile, e);
+        }
+        return !accounts().equals(before);
+    }
+
+    /**
+     * Looks up the accounts that have no IDs yet, and {@linkplain #addAccounts adds} them. Call it before the first
+     * mfsmaster starts. Does not ask a directory service if all accounts have IDs.
+     */
+    public void resolveNewAccounts(Duration timeout) throws IOException, InterruptedException {
+        addAccounts(AccountLookup.complete(accounts(), current(), timeout));
+    }
+
+    private synchronized void saveAccounts(ExportAccounts latest) throws IOException {
+        if (!latest.equals(savedAccounts)) {
+            DurableFile.write(accountsFile, latest.encode());
+            savedAccounts = latest;
+        }
+    }
+
+    /**
+     * Returns the user and group that mfsmaster runs as. They are looked up only once, unless their setting changes,
+     * because a takeover must not wait for a directory service.
+     */
+    Ownership ownership() throws IOException {
+        MasterUser user = MasterUser.of(MasterConfigFile.read(masterCfg));
+        Optional<Ownership> known =
+                ownership.filter(entry -> entry.getKey().equals(user)).map(Map.Entry::getValue);
+        Ownership result = known.isPresent() ? known.get() : Ownership.of(user);
+        ownership = Optional.of(Map.entry(user, result));
+        return result;
     }
 
     /**
@@ -60,7 +146,7 @@ public final class ConfigStore {
     public synchronized boolean rereadUnlessApplied() throws IOException {
         SharedConfig previous = current();
         if (previous.version() == 0) {
-            current = Optional.of(readOperatorFiles());
+            inEffect = Optional.of(new InEffect(readOperatorFiles(), accounts()));
         }
         return !current().equals(previous);
     }
@@ -74,14 +160,18 @@ public final class ConfigStore {
      * Persists a configuration if it is newer than the one in effect. The caller must then trigger a reload of
      * mfsmaster.
      *
+     * @param newAccounts replace the IDs that this node has for the same accounts
      * @return whether the configuration was installed
      */
-    public synchronized boolean install(SharedConfig config) throws IOException {
+    public synchronized boolean install(SharedConfig config, ExportAccounts newAccounts) throws IOException {
         if (config.version() <= current().version()) {
             return false;
         }
+        // The accounts of the previous configuration remain, because it stays in effect if the second write fails.
+        ExportAccounts merged = newAccounts.limitedTo(config).withFallback(accounts());
+        saveAccounts(merged);
         DurableFile.write(file, config.encode());
-        current = Optional.of(config);
+        inEffect = Optional.of(new InEffect(config, merged));
         return true;
     }
 
@@ -111,17 +201,24 @@ public final class ConfigStore {
     }
 
     /**
-     * Writes all configuration files of mfsmaster except mfsmaster.cfg to a directory.
+     * Writes all files of the configuration in effect except mfsmaster.cfg to a directory. Looks up no account.
      *
      * @return an mfsmaster.cfg that refers to the written files
      */
-    MasterConfigFile export(SharedConfig config, Path directory) throws IOException {
+    MasterConfigFile export(Path directory) throws IOException {
+        InEffect latest = inEffect();
+        return export(latest.config(), latest.accounts(), directory);
+    }
+
+    /** Like {@link #export(Path)}, for any configuration. */
+    MasterConfigFile export(SharedConfig config, ExportAccounts ids, Path directory) throws IOException {
         MasterConfigFile cfg = masterCfg(config);
         Map<String, String> paths = new HashMap<>();
         for (SettingsFile each : SettingsFile.values()) {
             if (each != SettingsFile.MASTER) {
                 Path copy = directory.resolve(each.defaultName());
-                writeForMaster(copy, config.text(each), Ownership.of(MasterUser.of(cfg)));
+                String text = each == SettingsFile.EXPORTS ? ids.numericExports(config) : config.text(each);
+                writeForMaster(copy, text, ownership());
                 paths.put(each.key(), copy.toString());
             }
         }

@@ -19,10 +19,9 @@ import org.mfsha.linux.Errno;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.moosefs.config.MasterConfigFile;
-import org.mfsha.moosefs.config.MasterUser;
 
 /**
- * Validates a configuration with this host's own mfsmaster, users and groups.
+ * Validates a configuration with this host's own mfsmaster.
  *
  * <p>mfsmaster is started with a named pipe as its metadata. It parses its files, and is killed when it opens that
  * pipe, before it opens a port (init.h, 3.0.117 to 4.59.2). Missing metadata would put dangerous advice into the system
@@ -41,12 +40,11 @@ public final class ConfigValidator {
                     + "|^error parsing|^wrong value for");
 
     /** Matches the invalid text that some warnings quote. It is removed because it may contain a password. */
-    private static final Pattern QUOTED_TEXT =
-            Pattern.compile("(?<=unknown option|definition|command)( '.*'| \\(.*\\))| named '(?![\\w.-]*' ).*'"
-                    + "|(?<=^bad definition in config file) '.*");
+    private static final Pattern QUOTED_TEXT = Pattern.compile(
+            "(?<=unknown option|definition|command)( '.*'| \\(.*\\))" + "|(?<=^bad definition in config file) '.*");
 
     private static final Pattern LINE = Pattern.compile("(?: defined)? ?(?:in |of |\\()line:? ([0-9]+)\\)?");
-    private static final Pattern SOURCE = Pattern.compile("^mfs(exports|topology)(/maproot)?: | in file /\\S+");
+    private static final Pattern SOURCE = Pattern.compile("^mfs(exports|topology): | in file /\\S+");
 
     private final Path program;
     private final ConfigStore store;
@@ -69,8 +67,9 @@ public final class ConfigValidator {
             // mfsmaster's user must reach the directory inside, which has permissions of its own.
             Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rwx--x--x"));
             var store = new ConfigStore(master.cfg(), temporary.resolve("unused"));
+            SharedConfig config = store.readOperatorFiles();
             return new ConfigValidator(master.program(), store, temporary.resolve("validation"))
-                    .warnings(store.readOperatorFiles());
+                    .warnings(config, AccountLookup.all(config, AccountLookup.TIMEOUT));
         } finally {
             FileTrees.delete(temporary);
         }
@@ -81,16 +80,18 @@ public final class ConfigValidator {
      * {@linkplain SettingsFile#defaultName name of its file} and, if mfsmaster states it, the number of the line. The
      * list is empty if the configuration is valid.
      *
+     * @param accounts the IDs for the exports; a line with any other account gets a warning
      * @throws IOException if mfsmaster could not run the validation
      */
-    public synchronized List<String> warnings(SharedConfig config) throws IOException, InterruptedException {
+    public synchronized List<String> warnings(SharedConfig config, ExportAccounts accounts)
+            throws IOException, InterruptedException {
         FileTrees.delete(directory);
         try {
-            Ownership ownership = Ownership.of(MasterUser.of(store.masterCfg(config)));
+            Ownership ownership = store.ownership();
             ownership.restrictAccess(Files.createDirectory(directory));
             Path data = Files.createDirectory(directory.resolve("data"));
             ownership.apply(data);
-            MasterConfigFile settings = store.export(config, directory)
+            MasterConfigFile settings = store.export(config, accounts, directory)
                     .with(Map.of(
                             MasterConfigFile.DATA_PATH,
                             data.toString(),
@@ -105,7 +106,8 @@ public final class ConfigValidator {
             Path pipe = data.resolve("metadata.mfs");
             FileDescriptor.createPipe(pipe);
             ownership.apply(pipe);
-            return run(cfg, pipe);
+            return Stream.concat(accounts.warnings(config).stream(), run(cfg, pipe).stream())
+                    .toList();
         } finally {
             FileTrees.delete(directory);
         }

@@ -205,7 +205,7 @@ public final class MasterLauncher {
 
     /** Returns the user and group that mfsmaster runs as. */
     public Ownership ownership() throws IOException {
-        return Ownership.of(user());
+        return configStore.ownership();
     }
 
     private MasterUser user() throws IOException {
@@ -450,7 +450,7 @@ public final class MasterLauncher {
     private synchronized void writeConfiguration(Path replicaDir) throws IOException {
         long written = revision.get();
         String address = virtualIpConfig.address().getHostAddress();
-        MasterConfigFile configured = configStore.export(configStore.current(), runDirectory);
+        MasterConfigFile configured = configStore.export(runDirectory);
         Map<String, String> overrides = new HashMap<>();
         boolean replicating = replicationEnabledDir.equals(Optional.of(replicaDir));
         overrides.put(MasterConfigFile.REPLICATIONS_DELAY_INIT, replicating ? "0" : NEVER_SECONDS);

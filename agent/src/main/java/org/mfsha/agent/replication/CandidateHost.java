@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.master.AccountLookup;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -36,6 +37,7 @@ public record CandidateHost(
         unmanagedMaster.detect(store, newMember);
         launcher.awaitOrphanExit();
         launcher.removeStaleVirtualIp();
+        launcher.configStore().resolveNewAccounts(AccountLookup.TIMEOUT);
         VirtualIp virtualIp =
                 VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.allowMetaloggers(config.metadataReaders());

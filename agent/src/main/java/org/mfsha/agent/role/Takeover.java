@@ -51,6 +51,9 @@ public final class Takeover {
     /** Limits each step of a takeover other than the replay. Only an unresponsive disk makes one take longer. */
     private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(30);
 
+    /** Limits the lookup of accounts that were added to the exports just before the first leader was elected. */
+    private static final Duration NEW_ACCOUNTS_TIMEOUT = Duration.ofMillis(500);
+
     private final Supplier<Config> config;
     private final CandidateHost host;
     private final Cluster cluster;
@@ -274,11 +277,12 @@ public final class Takeover {
     /** Brings mfsmaster's configuration, the firewall and the interposer up to date. */
     private void configure(
             Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption, Config settings)
-            throws IOException {
+            throws IOException, InterruptedException {
         MasterLauncher launcher = host.launcher();
         GuardedMaster master = standby.master();
         // An unmanaged predecessor may have reloaded files that were edited after this agent had read them.
         if (request.previousLeader().isEmpty() && launcher.configStore().rereadUnlessApplied()) {
+            launcher.configStore().resolveNewAccounts(NEW_ACCOUNTS_TIMEOUT);
             launcher.configChanged();
         }
         launcher.reloadIfChanged(standby.replica().directory(), master);

@@ -2,48 +2,82 @@ package org.mfsha.agent.master;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
-import org.junit.jupiter.api.io.TempDir;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.ChildJvm;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.config.SharedConfig;
 
 final class ExportAccountsTest {
-    @TempDir
-    private Path directory;
+    private static final ExportAccounts KNOWN = ExportAccounts.decode(List.of(
+            "account USER 11:12 web", "account USER 0:3 0", "account USER 7:8 7", "account GROUP 20 domain users"));
 
-    @ParameterizedTest
-    @CsvSource({"2, {user upload=unknown}", "1, `getent passwd upload` failed with exit status 1"})
-    void distinguishesUnknownAccountFromFailureOfGetent(int status, String expected) throws Exception {
-        Path getent = Files.writeString(directory.resolve("getent"), "#!/bin/sh\nexit " + status + "\n");
-        Files.setPosixFilePermissions(getent, PosixFilePermissions.fromString("rwx------"));
-        var cfg = new StringBuilder();
-        for (SettingsFile file : EnumSet.complementOf(EnumSet.of(SettingsFile.MASTER))) {
-            cfg.append(file.key() + " = " + directory.resolve(file.defaultName()) + "\n");
-        }
-        Files.writeString(directory.resolve("mfsmaster.cfg"), cfg);
-        Files.writeString(directory.resolve("mfsexports.cfg"), "* / rw,mapall=upload\n");
-
-        assertThat(ChildJvm.run("PATH='" + directory + "':$PATH exec", Resolve.class, directory.toString()))
-                .contains(expected);
+    static SharedConfig config(String exports) {
+        Map<SettingsFile, String> texts = new EnumMap<>(SettingsFile.class);
+        Stream.of(SettingsFile.values()).forEach(file -> texts.put(file, ""));
+        texts.put(SettingsFile.EXPORTS, exports);
+        return new SharedConfig(0, texts);
     }
 
-    /** Prints the accounts or the error. A JVM searches for programs in the PATH with which it was started. */
-    static final class Resolve {
-        private Resolve() {}
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "* / rw,mapall=web | * / rw,mapall=11:12",
+                "* / maproot=7,ro | * / maproot=7:8,ro",
+                "* / maproot= | * / maproot=0:3",
+                "* / mapall=web:5,maproot=9:domain users | * / mapall=11:5,maproot=9:20",
+                "'\t*\t/a\trw, mapall=web \t,ro' | '\t*\t/a\trw, mapall=11:12,ro'",
+                "'* / mapall=web\r\n' | '* / mapall=11:12\n'",
+                "defaults mapall=web | defaults mapall=11:12"
+            })
+    void replacesEachAccountThatMfsmasterWouldLookUp(String exports, String expected) {
+        assertThat(KNOWN.numericExports(config(exports))).isEqualTo(expected);
+    }
 
-        public static void main(String[] arguments) throws InterruptedException {
-            try {
-                var store = new ConfigStore(Path.of(arguments[0], "mfsmaster.cfg"), Path.of(arguments[0], "unused"));
-                System.out.println(ExportAccounts.resolve(store.readOperatorFiles()));
-            } catch (IOException e) {
-                System.out.println(e.getMessage());
-            }
-        }
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "* / rw,maproot=9:9\n\n* .\n",
+                " # * / mapall=web",
+                "* /a,mapall=web rw",
+                "* / password=a mapall=web",
+                "* . rw,maproot=absent"
+            })
+    void keepsLineForWhichMfsmasterLooksNothingUp(String exports) {
+        assertThat(KNOWN.numericExports(config(exports))).isEqualTo(exports);
+        assertThat(KNOWN.warnings(config(exports))).isEmpty();
+    }
+
+    @Test
+    void omitsAndReportsOnlyTheLineWithAnAccountWithoutIds() {
+        SharedConfig config = config("* / mapall=web\n* /a mapall=web:absent;password=secret\n");
+
+        assertThat(KNOWN.numericExports(config))
+                .isEqualTo("* / mapall=11:12\n# * /a mapall=web:absent;password=secret\n");
+        assertThat(KNOWN.warnings(config))
+                .containsExactly("mfsexports.cfg, line 2: could not resolve group absent;password");
+    }
+
+    @Test
+    void describesIdsInTheFormatThatThePrecedingReleaseCompares() {
+        SharedConfig config = config("* / maproot=7,mapall=web:absent\n* . maproot=0\n* / mapall=1:1\n");
+
+        assertThat(KNOWN.describe(config)).isEqualTo("{group absent=unknown, user 0=0:3, user 7=7:8, user web=11}");
+    }
+
+    @Test
+    void sharesAMessageWithTheConfiguration() throws Exception {
+        SharedConfig config = config("* / mapall=web\n");
+        List<String> message =
+                Stream.concat(config.encode().stream(), KNOWN.encode().stream()).toList();
+
+        assertThat(SharedConfig.decode(message)).isEqualTo(config);
+        assertThat(ExportAccounts.decode(message)).isEqualTo(KNOWN);
     }
 }

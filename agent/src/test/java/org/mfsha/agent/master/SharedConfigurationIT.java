@@ -47,8 +47,9 @@ final class SharedConfigurationIT {
     private List<String> warnings(String exports, String settings) throws Exception {
         assumeTrue(
                 Files.isExecutable(MFSMASTER) && System.getProperty("user.name").equals("root"));
+        SharedConfig config = host("m2", exports, settings).readOperatorFiles();
         return new ConfigValidator(MFSMASTER, store, root.resolve("validation"))
-                .warnings(host("m2", exports, settings).readOperatorFiles());
+                .warnings(config, AccountLookup.all(config, AccountLookup.TIMEOUT));
     }
 
     @Test
@@ -57,7 +58,7 @@ final class SharedConfigurationIT {
                 .readOperatorFiles()
                 .asSuccessorOf(0, SynchronousStandbys.Mode.ON);
 
-        assertThat(store.install(applied)).isTrue();
+        assertThat(store.install(applied, ExportAccounts.NONE)).isTrue();
         store.updateOperatorFiles();
 
         assertThat(root.resolve("m1/exports")).hasContent("10.0.0.1 / ro");
@@ -92,7 +93,7 @@ final class SharedConfigurationIT {
                         + "FILE_UMASK = injected\n");
         var malicious = new SharedConfig(1, texts);
 
-        store.install(malicious);
+        store.install(malicious, ExportAccounts.NONE);
         store.updateOperatorFiles();
 
         assertThat(root.resolve("m1/mfsmaster.cfg"))
@@ -106,11 +107,11 @@ final class SharedConfigurationIT {
     void appliedConfigurationSurvivesARestartAndIgnoresEditsAndOlderVersions() throws IOException {
         SharedConfig first = store.readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON);
         SharedConfig second = first.asSuccessorOf(first.version(), SynchronousStandbys.Mode.ON);
-        store.install(second);
+        store.install(second, ExportAccounts.NONE);
 
         ConfigStore restarted = host("m1", "edited", "");
 
-        assertThat(restarted.install(first)).isFalse();
+        assertThat(restarted.install(first, ExportAccounts.NONE)).isFalse();
         assertThat(restarted.current()).isEqualTo(second);
         assertThat(SharedConfig.generation(second.version())).isEqualTo(2);
     }
@@ -124,7 +125,7 @@ final class SharedConfigurationIT {
         assertThat(store.rereadUnlessApplied()).isTrue();
         assertThat(store.current().text(SettingsFile.EXPORTS)).contains("10.0.0.1");
 
-        store.install(atStart.asSuccessorOf(0, SynchronousStandbys.Mode.ON));
+        store.install(atStart.asSuccessorOf(0, SynchronousStandbys.Mode.ON), ExportAccounts.NONE);
         assertThat(store.rereadUnlessApplied()).isFalse();
     }
 
@@ -149,7 +150,8 @@ final class SharedConfigurationIT {
         Files.createSymbolicLink(root.resolve("m1/exports.old"), victim);
 
         store.install(
-                host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON));
+                host("m2", "10.0.0.1 / ro\n", "").readOperatorFiles().asSuccessorOf(0, SynchronousStandbys.Mode.ON),
+                ExportAccounts.NONE);
         store.updateOperatorFiles();
 
         assertThat(victim).hasContent("unchanged");
@@ -174,7 +176,7 @@ final class SharedConfigurationIT {
         assertThat(warnings).hasSize(6).noneMatch(warning -> warning.contains("hunter2"));
         assertThat(warnings)
                 .contains(
-                        "mfsexports.cfg, line 1: can't find user named 'no-such-user'",
+                        "mfsexports.cfg, line 1: could not resolve user no-such-user",
                         "mfsexports.cfg, line 2: unknown option (ignored)",
                         "mfsexports.cfg, line 4: incorrect ip/network definition",
                         "mfsmaster.cfg: bad definition in config file");
@@ -191,7 +193,7 @@ final class SharedConfigurationIT {
         SharedConfig config = host("m2", "* / rw,maproot=5:5\n* /a maproot=0,mapall=root:no-such-group=hunter2\n", "")
                 .readOperatorFiles();
 
-        assertThat(ExportAccounts.resolve(config).toString())
+        assertThat(AccountLookup.all(config, AccountLookup.TIMEOUT).describe(config))
                 .isEqualTo("{group no-such-group=unknown, user 0=0:0, user root=0}");
     }
 

@@ -78,7 +78,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** Adopts the unmanaged mfsmaster. Returns when this node is serving. */
     @Override
     public String run(Api.Adopt request, Caller caller) throws OperationException, InterruptedException {
-        requireUneditedConfig();
+        requireSameConfig(request.force());
         Optional<Problem> problem = master.problem();
         if (problem.isPresent()) {
             throw new OperationException(
@@ -108,13 +108,18 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
 
     /**
      * Fails if the MooseFS configuration files were edited after this agent read them, because the unmanaged mfsmaster
-     * may have reloaded them.
+     * may have reloaded them. Also fails if an account has no IDs, because that mfsmaster may have resolved it earlier.
      */
-    private void requireUneditedConfig() throws OperationException {
+    private void requireSameConfig(boolean force) throws OperationException {
         try {
             if (configSync.hasUnappliedEdits()) {
                 throw new OperationException("could not adopt mfsmaster: the MooseFS configuration files were "
                         + "edited after this agent started; run `mfsha apply` first");
+            }
+            List<String> omitted = configSync.omittedExports();
+            if (!force && master.isRunning() && !omitted.isEmpty()) {
+                throw new OperationException("could not adopt mfsmaster: " + omitted.getFirst() + ". Repair the"
+                        + " directory service or the file, or use --force to continue without that export");
             }
         } catch (IOException e) {
             throw new OperationException("could not adopt mfsmaster: " + e.getMessage());

@@ -21,6 +21,7 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
@@ -32,16 +33,21 @@ final class ConfigRequests {
 
     private ConfigRequests() {}
 
-    /** The MooseFS configuration with its version, and the settings of mfsha that accompany it. */
-    record Update(SharedSettings settings, SharedConfig config) {
+    /**
+     * The MooseFS configuration with its version, and the settings of mfsha that accompany it.
+     *
+     * @param accounts the sender's IDs for the accounts in the exports; release 0.5.0 sends none, and ignores them
+     */
+    record Update(SharedSettings settings, SharedConfig config, ExportAccounts accounts) {
         List<String> encode() {
-            return Stream.concat(Stream.of(settings.encode()), config.encode().stream())
+            return Stream.of(List.of(settings.encode()), config.encode(), accounts.encode())
+                    .flatMap(List::stream)
                     .toList();
         }
 
         static Update decode(List<String> lines) throws IOException {
             SharedConfig config = SharedConfig.decode(lines.stream().skip(1).toList());
-            return new Update(SharedSettings.decode(lines.getFirst()), config);
+            return new Update(SharedSettings.decode(lines.getFirst()), config, ExportAccounts.decode(lines));
         }
     }
 
@@ -55,9 +61,12 @@ final class ConfigRequests {
                         .isPresent())
                 .max(Map.Entry.comparingByValue(Comparator.comparingLong(HealthReport::configVersion)))
                 .map(Map.Entry::getKey);
-        return source.isEmpty()
-                ? Optional.empty()
-                : Optional.of(Update.decode(send(cluster, source.get(), FETCH, List.of())));
+        return source.isEmpty() ? Optional.empty() : Optional.of(fetch(cluster, source.get()));
+    }
+
+    /** Fetches the configuration that is in effect on another candidate. */
+    static Update fetch(Cluster cluster, String node) throws IOException {
+        return Update.decode(send(cluster, node, FETCH, List.of()));
     }
 
     static List<String> send(Cluster cluster, String node, String request, List<String> lines) throws IOException {

@@ -30,13 +30,13 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.agent.master.AccountLookup;
 import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.agent.master.MasterLauncher;
@@ -71,10 +71,10 @@ public final class ConfigSync {
     private final CheckFailure checkFailure = new CheckFailure("the MooseFS configuration");
 
     private volatile State state;
-    private volatile Optional<Problem> problem = Optional.empty();
+    private volatile List<Problem> problems = List.of();
 
     @GuardedBy("this")
-    private Optional<Map<String, String>> accounts = Optional.empty();
+    private boolean accountsAdded;
 
     @GuardedBy("this")
     private boolean validated;
@@ -113,16 +113,21 @@ public final class ConfigSync {
     }
 
     /**
-     * Returns a problem if a MooseFS configuration file on this host has edits that were not applied, and another one
-     * if the check of the configuration keeps failing to run.
+     * Returns the problems of this host: edits that were not applied, accounts in the exports that cannot be resolved
+     * or have other IDs now, and a check of the configuration that keeps failing to run.
      */
     public List<Problem> problems() {
-        return Stream.concat(problem.stream(), checkFailure.problem().stream()).toList();
+        return Stream.concat(problems.stream(), checkFailure.problem().stream()).toList();
     }
 
     /** Returns whether the operator's files currently differ from the active configuration. */
     public boolean hasUnappliedEdits() throws IOException {
         return !store.current().differences(store.readOperatorFiles()).isEmpty();
+    }
+
+    /** Returns a warning for each export that this node's mfsmaster lacks, because an account has no IDs. */
+    public List<String> omittedExports() throws IOException {
+        return store.accounts().warnings(store.current());
     }
 
     /**
@@ -179,15 +184,22 @@ public final class ConfigSync {
                 health.current(), cluster.view().get().leader().map(NodeId::name), health.knownConfigVersion());
     }
 
-    private Update readOperatorFiles() throws IOException {
+    private Update readOperatorFiles() throws IOException, InterruptedException {
         try {
             SharedSettings shared = settings.readOperatorFile();
             SynchronousStandbys.Mode mode =
                     shared.appliedTo(cluster.members().config()).synchronous();
-            return new Update(shared, store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion(), mode));
+            SharedConfig config = store.readOperatorFiles().asSuccessorOf(health.knownConfigVersion(), mode);
+            return new Update(shared, config, currentAccounts(config, store.accounts()));
         } catch (IOException | ConfigException e) {
             throw new IOException("nothing was changed:\n" + Failures.message(e), e);
         }
+    }
+
+    /** The fallback lets the operator apply a change while the directory service is down. */
+    private static ExportAccounts currentAccounts(SharedConfig config, ExportAccounts fallback)
+            throws IOException, InterruptedException {
+        return AccountLookup.all(config, AccountLookup.SHORT_TIMEOUT).withFallback(fallback);
     }
 
     /**
@@ -249,18 +261,19 @@ public final class ConfigSync {
                         List.of(update.settings().encode()));
     }
 
-    private static String accountIds(Update update) throws IOException, InterruptedException {
-        return ExportAccounts.resolve(update.config()).toString();
+    private static String accountIds(Update update) {
+        return update.accounts().describe(update.config());
     }
 
     private List<String> validateLocally(Update update) throws IOException, InterruptedException {
         List<String> changes = new ArrayList<>(settings.validate(update.settings()));
         store.checkSyntax(update.config());
-        List<String> warnings = launcher.validator().warnings(update.config());
+        List<String> warnings = launcher.validator().warnings(update.config(), update.accounts());
         if (!warnings.isEmpty()) {
             throw new IOException(String.join("\n", warnings));
         }
         changes.addAll(update.config().changesSince(store.current()));
+        changes.addAll(update.accounts().changesSince(store.accounts()));
         return changes.size() <= MAX_SHOWN_CHANGES
                 ? changes
                 : Stream.concat(
@@ -283,7 +296,9 @@ public final class ConfigSync {
         List<String> lines = ConfigRequests.lines(body);
         Callable<List<String>> work = () -> switch (request) {
             case VALIDATE -> {
-                Update update = Update.decode(lines.stream().skip(1).toList());
+                Update sent = Update.decode(lines.stream().skip(1).toList());
+                ExportAccounts fallback = sent.accounts().withFallback(store.accounts());
+                var update = new Update(sent.settings(), sent.config(), currentAccounts(sent.config(), fallback));
                 List<String> changes = validateLocally(update);
                 String local = accountIds(update);
                 if (!local.equals(lines.getFirst())) {
@@ -298,7 +313,7 @@ public final class ConfigSync {
             }
             default -> {
                 SharedConfig config = store.current(); // Read first, so that the settings are at least as new.
-                yield new Update(settings.current(), config).encode();
+                yield new Update(settings.current(), config, store.accounts()).encode();
             }
         };
         ConfigRequests.respond(work, response);
@@ -307,7 +322,10 @@ public final class ConfigSync {
     private synchronized void install(Update update) throws IOException, InterruptedException {
         settings.install(update); // First, because the node may take over as soon as the store has the version.
         SharedConfig config = update.config();
-        if (store.install(config)) {
+        // This looks up an account only if the sender has no IDs for it either.
+        ExportAccounts accounts = AccountLookup.complete(
+                update.accounts().withFallback(store.accounts()), config, AccountLookup.SHORT_TIMEOUT);
+        if (store.install(config, accounts)) {
             launcher.configChanged();
             health.configInstalled(config.version(), config.digest());
             cluster.events().selfChanged();
@@ -328,7 +346,7 @@ public final class ConfigSync {
     /** Other nodes see the new version only after the serving mfsmaster has been signalled. */
     private synchronized void reloadIfInstalled() throws IOException, InterruptedException {
         SharedConfig current = store.current();
-        if (current.version() != state.version()) {
+        if (current.version() != state.version() || accountsAdded) {
             try {
                 reloadMaster.get().get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
@@ -336,7 +354,8 @@ public final class ConfigSync {
             }
             health.configReloaded();
             state = new State(current.version(), current.digest(), 0, List.of());
-            problem = Optional.empty();
+            problems = List.of();
+            accountsAdded = false;
             validated = false;
             nextHostCheck = BootClock.nanos();
         }
@@ -376,27 +395,55 @@ public final class ConfigSync {
 
     private void checkHost(SharedConfig config) throws IOException, InterruptedException {
         List<SettingsFile> edited = config.differences(store.readOperatorFiles());
-        Map<String, String> resolved = ExportAccounts.resolve(config);
+        ExportAccounts resolved = AccountLookup.all(config, AccountLookup.TIMEOUT);
+        addAccounts(resolved);
+        if (!omittedExports().isEmpty()) {
+            addAccountsOfLeader();
+        }
+        ExportAccounts used = store.accounts();
         boolean revalidate;
         synchronized (this) {
-            if (accounts.filter(previous -> !previous.equals(resolved)).isPresent()) {
-                launcher.configChanged(); // A standby's mfsmaster resolved the names when it started.
-                validated = false;
-            }
-            accounts = Optional.of(resolved);
             revalidate = !validated || config.digest() != state.digest();
         }
-        List<String> warnings = revalidate ? launcher.validator().warnings(config) : state.warnings();
+        List<String> warnings = revalidate ? launcher.validator().warnings(config, used) : state.warnings();
         synchronized (this) {
             if (state.version() == config.version()) {
                 validated = true;
-                state = new State(state.version(), config.digest(), SharedConfig.digest(resolved.toString()), warnings);
-                problem = edited.stream()
-                        .findFirst()
-                        .map(file -> "this host's " + file.defaultName() + " differs from the active configuration:"
-                                + " run `mfsha apply` on this host, or revert the edit")
-                        .map(ProblemId.CONFIG_NOT_APPLIED::problem);
+                state = new State(
+                        state.version(), config.digest(), SharedConfig.digest(used.describe(config)), warnings);
+                problems = ReadinessRules.configProblems(edited, used, resolved);
             }
+        }
+    }
+
+    /** Gives a node that has never resolved an account the same exports as the leader. */
+    private void addAccountsOfLeader() throws IOException, InterruptedException {
+        String self = cluster.members().cluster().self().name();
+        Optional<String> leader =
+                cluster.view().get().leader().map(NodeId::name).filter(name -> !name.equals(self));
+        if (leader.isEmpty()) {
+            return;
+        }
+        ExportAccounts accounts;
+        try {
+            accounts = ConfigRequests.fetch(cluster, leader.get()).accounts();
+        } catch (IOException e) {
+            // The check continues, so that it reports the omitted exports. The next one tries again.
+            LOG.log(Level.DEBUG, "could not fetch the IDs of the accounts from {0}: {1}", leader.get(), e);
+            return;
+        }
+        addAccounts(accounts);
+    }
+
+    private synchronized void addAccounts(ExportAccounts found) throws IOException, InterruptedException {
+        if (store.addAccounts(found)) {
+            LOG.log(
+                    Level.INFO,
+                    "the exports now use the IDs {0}",
+                    store.accounts().describe(store.current()));
+            launcher.configChanged();
+            accountsAdded = true;
+            reloadIfInstalled();
         }
     }
 }

@@ -10,9 +10,13 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.master.ExportAccounts;
 
 /** Pure functions that turn measurements into degradations. */
 final class ReadinessRules {
+    private static final int MAX_SHOWN_ACCOUNTS = 3;
+
     private ReadinessRules() {}
 
     /**
@@ -36,10 +40,44 @@ final class ReadinessRules {
                 .map(first -> new Degradation(
                         node,
                         ProblemId.CONFIG_WARNING,
-                        "its mfsmaster warns about " + first
+                        "its MooseFS configuration causes a warning: " + first
                                 + (warnings.size() > 1 ? " (and " + (warnings.size() - 1) + " more)" : "")
                                 + ". Create the missing account on that node, or "
                                 + "correct the file and run `mfsha apply`"));
+    }
+
+    /**
+     * Reports the differences between a host and the configuration in effect. None is a degradation, because a takeover
+     * uses only that configuration.
+     *
+     * @param edited the operator's files that differ
+     * @param used the IDs in mfsmaster's copy of the exports
+     * @param resolved the result of the latest lookup on this host
+     */
+    static List<Problem> configProblems(List<SettingsFile> edited, ExportAccounts used, ExportAccounts resolved) {
+        List<Problem> problems = new ArrayList<>();
+        edited.stream()
+                .findFirst()
+                .ifPresent(file -> problems.add(ProblemId.CONFIG_NOT_APPLIED.problem("this host's " + file.defaultName()
+                        + " differs from the active configuration: run `mfsha apply` on this host,"
+                        + " or revert the edit")));
+        resolved.changesSince(used).stream()
+                .findFirst()
+                .ifPresent(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(
+                        change + " on this host: run `mfsha apply` to use the new IDs")));
+        List<String> unresolved = used.ids().keySet().stream()
+                .filter(account -> !resolved.ids().containsKey(account))
+                .map(ExportAccounts.Account::toString)
+                .sorted()
+                .toList();
+        if (!unresolved.isEmpty()) {
+            problems.add(ProblemId.ACCOUNT_UNRESOLVED.problem("could not resolve "
+                    + String.join(", ", unresolved.subList(0, Math.min(MAX_SHOWN_ACCOUNTS, unresolved.size())))
+                    + (unresolved.size() > MAX_SHOWN_ACCOUNTS ? " and others" : "")
+                    + ", so the exports keep the last known IDs: check the directory service, or remove a deleted"
+                    + " account from the exports"));
+        }
+        return problems;
     }
 
     /**
@@ -64,7 +102,7 @@ final class ReadinessRules {
                         node,
                         ProblemId.CONFIG_DRIFT,
                         "a user or group in mfsexports.cfg has a different ID than on " + leader
-                                + ". Make the IDs equal, or use numeric UID:GID pairs in the exports"))
+                                + ". Make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs"))
                 : Optional.empty();
     }
 

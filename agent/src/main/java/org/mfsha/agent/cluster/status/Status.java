@@ -40,12 +40,13 @@ public record Status(
         Optional<RecoveryStatus> recovery,
         Optional<Redundancy> redundancy) {
     /** The problems that release 0.4.0 does not know. */
-    private static final Set<ProblemId> ADDED_IN_0_5 = Set.of(
+    private static final Set<ProblemId> ADDED_AFTER_0_4 = Set.of(
             ProblemId.NO_SPARE_VOTE,
             ProblemId.CHUNKS_REVERTED,
             ProblemId.REPLIES_LOST,
             ProblemId.CONFIG_ERROR,
             ProblemId.CONFIG_PROBLEM,
+            ProblemId.ACCOUNT_UNRESOLVED,
             ProblemId.TASK_FAILED);
 
     public Status {
@@ -68,7 +69,7 @@ public record Status(
      */
     public Status forRelease(String release) {
         List<Problem> known = problems.stream()
-                .map(problem -> ADDED_IN_0_5.contains(problem.id())
+                .map(problem -> ADDED_AFTER_0_4.contains(problem.id())
                         ? ProblemId.AGENT_OUTDATED.problem("[" + problem.id().label() + "] " + problem.message())
                         : problem)
                 .toList();

@@ -13,6 +13,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.master.ExportAccounts;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.ClockOffsets;
 
@@ -50,6 +53,20 @@ final class ReadinessRulesTest {
         assertThat(drift(1, 10, 0)).isEmpty();
         assertThat(drift(1, 11, 20).orElseThrow().message()).contains("configuration differs");
         assertThat(drift(1, 10, 21).orElseThrow().message()).contains("a different ID");
+    }
+
+    @Test
+    void distinguishesUnresolvedAccountFromOneWithOtherIds() {
+        var used = ExportAccounts.decode(List.of("account USER 1:1 web"));
+        var changed = ExportAccounts.decode(List.of("account USER 2:2 web"));
+
+        assertThat(ReadinessRules.configProblems(List.of(), used, used)).isEmpty();
+        assertThat(ReadinessRules.configProblems(List.of(), used, ExportAccounts.NONE))
+                .map(Problem::id)
+                .containsExactly(ProblemId.ACCOUNT_UNRESOLVED);
+        assertThat(ReadinessRules.configProblems(List.of(), used, changed))
+                .map(Problem::id)
+                .containsExactly(ProblemId.CONFIG_NOT_APPLIED);
     }
 
     private static Optional<Degradation> drift(long version, long digest, long accounts) {

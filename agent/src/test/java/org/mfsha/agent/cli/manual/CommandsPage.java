@@ -100,6 +100,7 @@ public final class CommandsPage {
                         "DATA_PATH/moosefs-config, moosefs-config-version, settings-version",
                         "MooseFS configuration distributed by `mfsha apply`, the latest configuration "
                                 + "version known to exist, and the one last written to mfsha.cfg")
+                .item("DATA_PATH/export-accounts", "the last known IDs of the users and groups in the exports")
                 .item(
                         "DATA_PATH/skipped-entries",
                         "changelog entries that this node's standby skips (`mfsha skip-entry`)")

@@ -70,7 +70,7 @@ public final class PrivateHost implements AutoCloseable {
             execute("ip", "-n", tag, "addr", "add", "10.0.0.1/24", "dev", tag);
             execute("ip", "-n", tag, "link", "set", tag, "up");
             execute("ip", "-n", tag, "link", "set", "peer", "up");
-            Files.writeString(root.resolve("exports"), "* / rw,alldirs,maproot=0\n");
+            Files.writeString(root.resolve("exports"), "* / rw,alldirs,maproot=0:0\n");
             Files.writeString(
                     root.resolve("mfsmaster.cfg"),
                     "WORKING_USER = mfs\nWORKING_GROUP = mfs\nEXPORTS_FILENAME = " + root + "/exports\n");

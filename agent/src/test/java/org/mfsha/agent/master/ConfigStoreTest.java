@@ -1,0 +1,73 @@
+package org.mfsha.agent.master;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.core.replica.SynchronousStandbys;
+
+/** Tests which IDs the store keeps for the accounts in the exports. */
+final class ConfigStoreTest {
+    private static final ExportAccounts FIRST = ExportAccounts.decode(List.of("account USER 1:1 web"));
+    private static final ExportAccounts SECOND = ExportAccounts.decode(List.of("account USER 2:2 web"));
+
+    @TempDir
+    private Path directory;
+
+    private ConfigStore store;
+
+    @BeforeEach
+    void createFiles() throws IOException {
+        var cfg = new StringBuilder();
+        for (SettingsFile file : EnumSet.complementOf(EnumSet.of(SettingsFile.MASTER))) {
+            cfg.append(file.key() + " = " + directory.resolve(file.defaultName()) + "\n");
+        }
+        Files.writeString(directory.resolve("mfsmaster.cfg"), cfg);
+        Files.writeString(directory.resolve("mfsexports.cfg"), "* / rw,mapall=web\n");
+        store = open();
+    }
+
+    private ConfigStore open() {
+        return new ConfigStore(directory.resolve("mfsmaster.cfg"), directory.resolve("applied"));
+    }
+
+    @Test
+    void laterLookupsAndARestartDoNotChangeKnownIds() throws IOException {
+        assertThat(store.addAccounts(FIRST)).isTrue();
+
+        assertThat(store.addAccounts(ExportAccounts.NONE)).isFalse();
+        assertThat(store.addAccounts(SECOND)).isFalse();
+
+        assertThat(open().accounts()).isEqualTo(FIRST);
+    }
+
+    @Test
+    void appliedConfigurationReplacesKnownIds() throws IOException {
+        store.addAccounts(FIRST);
+
+        store.install(store.current().asSuccessorOf(0, SynchronousStandbys.Mode.ON), SECOND);
+
+        assertThat(store.accounts()).isEqualTo(SECOND);
+        assertThat(open().accounts()).isEqualTo(SECOND);
+    }
+
+    @Test
+    void usesIdsThatCannotBeSavedAndSavesThemLater() throws IOException {
+        Path obstacle = Files.createDirectories(directory.resolve("export-accounts/obstacle"));
+
+        store.addAccounts(FIRST);
+        assertThat(store.accounts()).isEqualTo(FIRST);
+
+        Files.delete(obstacle);
+        Files.delete(directory.resolve("export-accounts"));
+        store.addAccounts(ExportAccounts.NONE);
+        assertThat(open().accounts()).isEqualTo(FIRST);
+    }
+}
