@@ -24,6 +24,7 @@ import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessExit;
+import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 
@@ -127,11 +128,11 @@ public final class GuardedMaster implements AutoCloseable {
      * Returns the CPU time that mfsmaster has used, with a resolution of 10 ms, or zero if the process does not exist.
      */
     public Duration cpuTime() {
-        return Optional.of(pid)
-                .filter(future -> future.isDone() && !future.isCompletedExceptionally())
-                .flatMap(future -> ProcessHandle.of(future.join()))
-                .flatMap(process -> process.info().totalCpuDuration())
-                .orElse(Duration.ZERO);
+        try {
+            return pid.isDone() && !pid.isCompletedExceptionally() ? ProcessState.cpuTime(pid.join()) : Duration.ZERO;
+        } catch (IOException _) {
+            return Duration.ZERO; // The process has exited, which the guard reports.
+        }
     }
 
     /** Waits until the virtual IP is on the interface. */

@@ -1,9 +1,11 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,7 @@ import java.util.concurrent.TimeoutException;
  */
 final class OrphanProcesses {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_COMMAND_BYTES = 16 * 1024;
 
     private OrphanProcesses() {}
 
@@ -64,8 +67,14 @@ final class OrphanProcesses {
         }
     }
 
+    /** Avoids {@link ProcessHandle#info}, which would ask a directory service for the user of every process. */
     private static boolean usesConfigurationIn(ProcessHandle process, Path runDirectory) {
-        List<String> arguments = Arrays.asList(process.info().arguments().orElse(new String[0]));
+        List<String> arguments;
+        try (InputStream in = Files.newInputStream(Path.of("/proc/" + process.pid() + "/cmdline"))) {
+            arguments = List.of(new String(in.readNBytes(MAX_COMMAND_BYTES), StandardCharsets.UTF_8).split("\0", -1));
+        } catch (IOException _) {
+            return false; // The process has exited.
+        }
         return arguments.contains("-a")
                 && arguments.stream().anyMatch(argument -> argument.startsWith(runDirectory + "/"));
     }

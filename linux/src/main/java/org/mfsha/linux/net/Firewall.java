@@ -251,7 +251,7 @@ public final class Firewall implements AutoCloseable {
                 + " iifname != lo drop\n");
         // No local user may bypass the proxy, which protects the requests of all clients from each other.
         text.append("add rule " + name + " outgoing tcp dport " + ports.privateClients + " ip daddr " + virtualIp
-                + " tcp flags & (syn | ack) == syn meta skuid != 0 reject with tcp reset\n");
+                + " tcp flags & (syn | ack) == syn meta skuid != " + Nft.user(0) + " reject with tcp reset\n");
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
@@ -263,7 +263,7 @@ public final class Firewall implements AutoCloseable {
             text.append("add rule " + name + " metaloggers meta l4proto tcp reject with tcp reset\n");
         }
         metadataUser.ifPresent(uid -> text.append("add rule " + name + " outgoing tcp dport " + ports.metaloggers
-                + " tcp flags & (syn | ack) == syn meta skuid != 0 meta skuid != " + Integer.toUnsignedString(uid)
+                + " tcp flags & (syn | ack) == syn meta skuid != " + Nft.user(0) + " meta skuid != " + Nft.user(uid)
                 + " reject with tcp reset\n"));
         if (rules.contains(Rule.REFUSE_OTHER_ADDRESSES)) {
             text.append("add rule " + name + " incoming tcp dport " + ports.clients + " ip daddr != " + virtualIp

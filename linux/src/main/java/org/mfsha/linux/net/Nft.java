@@ -1,12 +1,16 @@
 package org.mfsha.linux.net;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
 
@@ -24,6 +28,23 @@ final class Nft {
 
     static void apply(String rules) throws IOException {
         var ignored = run(rules, "-f", "-");
+    }
+
+    /**
+     * Returns the text for a user in a rule: its name in {@code /etc/passwd}, if it has one. nft looks up even a number
+     * as a name first (meta.c, uid_type_parse, 1.0.6), and would wait for a directory service in every transaction.
+     */
+    static String user(int uid) {
+        String number = Integer.toUnsignedString(uid);
+        try (Stream<String> lines = Files.lines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1)) {
+            return lines.map(line -> line.split(":", -1))
+                    .filter(fields -> fields.length > 2 && fields[2].equals(number) && fields[0].matches("\\w[\\w.-]*"))
+                    .map(fields -> '"' + fields[0] + '"')
+                    .findFirst()
+                    .orElse(number);
+        } catch (IOException | UncheckedIOException _) {
+            return number; // The rule has the same meaning.
+        }
     }
 
     /** Returns the text of a table of family {@code inet}, with numeric ports. */
