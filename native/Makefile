@@ -22,9 +22,9 @@ $(OUT)/libmfsha-synchronous.so: LDFLAGS = -fPIC -shared $(HARDENED_LINK)
 $(OUT)/libmfsha-interposer.so: $(wildcard interposer/*.[ch])
 $(OUT)/libmfsha-interposer.so: LDFLAGS = -fPIC -shared -fvisibility=hidden -flto -Wl,-Bsymbolic $(HARDENED_LINK)
 
-# Used only by the lab.
+# Used only by the lab. Its soname makes the C library accept the preloaded library as the NSS module "lab".
 $(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c
-$(OUT)/liblab-faults.so: LDFLAGS = -fPIC -shared
+$(OUT)/liblab-faults.so: LDFLAGS = -fPIC -shared -Wl,-soname,libnss_lab.so.2
 
 $(OUT)/%: Makefile
 	@mkdir -p $(OUT)

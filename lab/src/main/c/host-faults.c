@@ -1,5 +1,6 @@
 /*
- * Slows down fsync and chunk deletions, and shifts the wall clock, on one lab host (LD_PRELOAD); see HostFaults.java.
+ * Slows down fsync and chunk deletions, shifts the wall clock, and provides a directory service, on one lab host
+ * (LD_PRELOAD); see HostFaults.java.
  *
  * MFSHA_LAB_FAULTS names a file that contains a struct faults in native byte order. The file is memory-mapped, so
  * changes take effect immediately.
@@ -8,6 +9,9 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
+#include <nss.h>
+#include <pwd.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +25,12 @@ struct faults {
     int64_t clock_seconds;
     int64_t deletion_millis;
     int64_t running_deletions;
+    int64_t directory_state;
+    int64_t directory_id; /* 0 if the host has no directory service */
 };
+
+/* The constants of HostFaults.Directory. */
+enum { DIRECTORY_WORKING, DIRECTORY_SILENT, DIRECTORY_FAILING };
 
 static struct faults no_faults;
 static volatile struct faults *faults = &no_faults;
@@ -34,6 +43,10 @@ __attribute__((constructor)) static void map_faults(void) {
         if (mapped != MAP_FAILED)
             faults = mapped;
         close(fd);
+    }
+    if (faults->directory_id != 0) { /* This has the effect of two lines in nsswitch.conf(5). */
+        __nss_configure_lookup("passwd", "files lab");
+        __nss_configure_lookup("group", "files lab");
     }
 }
 
@@ -92,4 +105,48 @@ time_t time(time_t *result) {
     if (result != NULL)
         *result = now.tv_sec;
     return now.tv_sec;
+}
+
+/* The functions below are an NSS module (nss(5)) with one user and one group, which have the same name and ID. */
+static char account[] = "web";
+static char empty[] = "";
+static char *no_members[] = {NULL};
+
+static enum nss_status ask_directory(int matches, int *error) {
+    while (faults->directory_state == DIRECTORY_SILENT)
+        delay(10);
+    if (faults->directory_state == DIRECTORY_FAILING) {
+        *error = ECONNREFUSED;
+        return NSS_STATUS_UNAVAIL;
+    }
+    return matches ? NSS_STATUS_SUCCESS : NSS_STATUS_NOTFOUND;
+}
+
+static enum nss_status find_user(int matches, struct passwd *user, int *error) {
+    uid_t id = (uid_t) faults->directory_id;
+    *user = (struct passwd) {account, empty, id, id, empty, empty, empty};
+    return ask_directory(matches, error);
+}
+
+static enum nss_status find_group(int matches, struct group *group, int *error) {
+    *group = (struct group) {account, empty, (gid_t) faults->directory_id, no_members};
+    return ask_directory(matches, error);
+}
+
+#define UNUSED_BUFFER __attribute__((unused)) char *buffer, __attribute__((unused)) size_t size
+
+enum nss_status _nss_lab_getpwnam_r(const char *name, struct passwd *user, UNUSED_BUFFER, int *error) {
+    return find_user(strcmp(name, account) == 0, user, error);
+}
+
+enum nss_status _nss_lab_getpwuid_r(uid_t id, struct passwd *user, UNUSED_BUFFER, int *error) {
+    return find_user(id == faults->directory_id, user, error);
+}
+
+enum nss_status _nss_lab_getgrnam_r(const char *name, struct group *group, UNUSED_BUFFER, int *error) {
+    return find_group(strcmp(name, account) == 0, group, error);
+}
+
+enum nss_status _nss_lab_getgrgid_r(gid_t id, struct group *group, UNUSED_BUFFER, int *error) {
+    return find_group(id == faults->directory_id, group, error);
 }

@@ -12,15 +12,27 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Injects a slow disk or a wrong wall clock into a host's daemons. Network namespaces share the disk and
- * the clock, so a preloaded library simulates these faults ({@code lab/src/main/c/host-faults.c}). Changes apply
- * immediately, also to running processes.
+ * Injects a slow disk, a wrong wall clock or a faulty directory service into a host's daemons. Network namespaces share
+ * the disk, the clock and the accounts, so a preloaded library simulates these faults
+ * ({@code lab/src/main/c/host-faults.c}). Changes apply immediately, also to running processes.
  */
 public final class HostFaults {
     private static final int FSYNC_OFFSET = 0;
     private static final int CLOCK_OFFSET = Long.BYTES;
     private static final int DELETION_OFFSET = 2 * Long.BYTES;
     private static final int RUNNING_OFFSET = 3 * Long.BYTES;
+    private static final int DIRECTORY_STATE_OFFSET = 4 * Long.BYTES;
+    private static final int DIRECTORY_ID_OFFSET = 5 * Long.BYTES;
+
+    /** The states of a host's directory service. */
+    public enum Directory {
+        /** Replies at once. */
+        WORKING,
+        /** Blocks every lookup that {@code /etc} cannot answer, until the state changes. */
+        SILENT,
+        /** Fails such a lookup at once. */
+        FAILING
+    }
 
     private HostFaults() {}
 
@@ -28,7 +40,7 @@ public final class HostFaults {
     public static void enable(Lab lab) throws IOException {
         for (Host host : lab.hosts()) {
             if (host.hasAgent() || host.kind() == HostKind.CHUNKSERVER) {
-                Files.write(file(host), new byte[RUNNING_OFFSET + Long.BYTES]);
+                Files.write(file(host), new byte[DIRECTORY_ID_OFFSET + Long.BYTES]);
                 Files.setPosixFilePermissions(file(host), PosixFilePermissions.fromString("rw-rw-rw-"));
             }
         }
@@ -61,6 +73,19 @@ public final class HostFaults {
     /** Shifts the host's wall clock forwards or backwards by whole seconds; zero removes the fault. */
     public static void shiftClock(Host host, Duration offset) throws IOException {
         write(host, CLOCK_OFFSET, offset.toSeconds());
+    }
+
+    /**
+     * Gives the user and the group {@code web} an ID in the host's directory service. Only processes that start after
+     * the first call use that service.
+     */
+    public static void setDirectoryAccount(Host host, int id) throws IOException {
+        write(host, DIRECTORY_ID_OFFSET, id);
+    }
+
+    /** Changes the state of the host's {@linkplain #setDirectoryAccount directory service}. */
+    public static void setDirectory(Host host, Directory state) throws IOException {
+        write(host, DIRECTORY_STATE_OFFSET, List.of(Directory.values()).indexOf(state));
     }
 
     /** Returns the variable assignments for {@code env}, or an empty list if fault injection is not enabled. */
