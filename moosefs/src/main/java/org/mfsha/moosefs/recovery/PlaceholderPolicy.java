@@ -21,7 +21,7 @@ import org.mfsha.moosefs.wire.PlaceholderChunkserver;
  * are left out only where they would do harm; see docs/design/recovery.md, "Outdated copies".
  */
 public final class PlaceholderPolicy {
-    /** A site with this many hosts is small whatever its goals are, because one fault can leave a single host. */
+    /** A site with at most this many hosts is small whatever its goals are, because hosts often restart in turn. */
     private static final int SMALL_SITE_HOSTS = 3;
 
     /** MooseFS 4 allows no higher goal (MFSCommunication.h, MAXLABELSCNT), apart from erasure coding. */
@@ -35,14 +35,14 @@ public final class PlaceholderPolicy {
      *
      * @param master the version of mfsmaster
      * @param chunks must have been read after the list, so that the counts cover every chunkserver in it
-     * @param registered whether the wait for the chunkservers after the takeover has ended
+     * @param registrationEnded whether the wait for the real chunkservers after the takeover has ended
      * @param olderCandidate whether a candidate runs a release that would take the placeholders for lost chunkservers
      */
     public record Sample(
             MooseVersion master,
             ChunkserverList list,
             ChunkProgress chunks,
-            boolean registered,
+            boolean registrationEnded,
             boolean olderCandidate) {}
 
     /**
@@ -52,13 +52,13 @@ public final class PlaceholderPolicy {
     public int decide(Sample sample) {
         ChunkserverList list = sample.list();
         repaired = isRepaired(list, sample.chunks());
-        if (sample.master().major() < 4 || (sample.registered() && mayWithdraw(sample))) {
+        if (sample.master().major() < 4 || (sample.registrationEnded() && mayWithdraw(sample))) {
             return 0;
         }
         int servers = list.servers().size();
         int goal = sample.chunks().highestGoal();
         // Until the chunkservers have registered, the site is assumed to have all that mfsmaster lists.
-        boolean needed = servers > 1 && goal > 1 && (sample.registered() || !isLarge(sample, _ -> true));
+        boolean needed = servers > 1 && goal > 1 && (sample.registrationEnded() || !isLarge(sample, _ -> true));
         // A chunk has at most one outdated copy on each chunkserver, so a higher number would add nothing.
         int wanted = needed ? Math.min(goal, servers + 1) : 0;
         // The number does not follow a falling goal, because each disconnection empties the chunk caches of all mounts.
@@ -66,8 +66,9 @@ public final class PlaceholderPolicy {
     }
 
     /**
-     * The result stays true while mfsmaster moves chunks away from a disk, and while it processes the disconnection of
-     * the placeholders. Neither leaves an outdated copy.
+     * Returns whether mfsmaster has replaced all outdated copies since the last absence. The result stays true while
+     * mfsmaster moves chunks away from a disk, and while it processes the disconnection of the placeholders. Neither
+     * leaves an outdated copy.
      */
     private boolean isRepaired(ChunkserverList list, ChunkProgress chunks) {
         if (!list.unusable().isEmpty() || chunks.registering()) {
@@ -87,7 +88,11 @@ public final class PlaceholderPolicy {
                 || (repaired && (sample.olderCandidate() || isReplacingDisk(sample.list())));
     }
 
-    /** Returns whether the loss of any one host leaves enough chunkservers for the highest goal. */
+    /**
+     * Returns whether the loss of any one host leaves enough chunkservers for the highest goal.
+     *
+     * @param counts selects the chunkservers to consider
+     */
     private static boolean isLarge(Sample sample, Predicate<Chunkserver> counts) {
         long hosts = sample.list().servers().stream()
                 .filter(counts)

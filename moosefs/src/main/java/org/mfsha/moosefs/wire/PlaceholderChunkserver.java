@@ -64,7 +64,8 @@ public final class PlaceholderChunkserver implements AutoCloseable {
      *
      * @param master mfsmaster's address for chunkservers
      * @param number from 1 to 255; each placeholder needs its own
-     * @param version mfsmaster's own version, because it limits its features to those of the oldest chunkserver
+     * @param version the version to announce. Pass mfsmaster's own, because mfsmaster disables the features that its
+     *     oldest chunkserver lacks
      * @param authCode the value of AUTH_CODE in mfsmaster.cfg
      * @param timeout for connecting, and for each reply
      * @throws IOException if mfsmaster refuses the registration, or does not reply

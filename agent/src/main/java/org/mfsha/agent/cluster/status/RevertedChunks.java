@@ -9,9 +9,9 @@ import java.util.Optional;
  * status is served without authentication.
  *
  * @param count the number of chunks
- * @param harmless how many of them are known to lack no write
+ * @param harmless how many of them are proven to have lost no data; absent if an older release wrote the record
  * @param inodes the first few of the affected files
- * @param lastAt when the last chunk that may lack a write was reported, by the leader's wall clock
+ * @param lastAt when the last chunk that may have lost data was reported, by the leader's wall clock
  */
 public record RevertedChunks(long count, Optional<Long> harmless, List<Long> inodes, Instant lastAt) {
     private static final int MAX_INODES = 5;

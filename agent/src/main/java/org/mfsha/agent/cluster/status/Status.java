@@ -47,6 +47,7 @@ public record Status(
             ProblemId.CONFIG_ERROR,
             ProblemId.CONFIG_PROBLEM,
             ProblemId.ACCOUNT_UNRESOLVED,
+            ProblemId.PLACEHOLDERS_MISSING,
             ProblemId.TASK_FAILED);
 
     public Status {

@@ -18,7 +18,7 @@ import org.mfsha.moosefs.wire.PlaceholderChunkserver;
 
 /**
  * Keeps as many placeholder chunkservers registered with this leader's mfsmaster as {@link PlaceholderPolicy} demands,
- * and removes all others from mfsmaster's list. Thread-safe.
+ * and removes surplus placeholders from mfsmaster's list. Thread-safe.
  */
 final class Placeholders implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Placeholders.class.getName());

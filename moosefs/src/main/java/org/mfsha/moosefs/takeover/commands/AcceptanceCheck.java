@@ -16,7 +16,7 @@ import org.mfsha.moosefs.files.ParsedEntry;
  * change the chunk in this version. Three consecutive entries about the chunk prove it:
  *
  * <ol>
- *   <li>A {@code WRITE} that sends a command, or a {@code TRUNC}, increases the version (chunks.c,
+ *   <li>A {@code WRITE} with the flag for a chunk operation, or a {@code TRUNC}, increases the version (chunks.c,
  *       chunk_univ_multi_modify and chunk_univ_multi_truncate).
  *   <li>A {@code ROLLBACK} ends that request. mfsmaster logs it only if the client has received no successful reply
  *       (matoclserv.c, matoclserv_chunk_status and matoclserv_beforedisconnect).
@@ -26,7 +26,8 @@ import org.mfsha.moosefs.files.ParsedEntry;
  * <p>The absence of an {@code UNLOCK} would not be enough. A mount that retries a write can keep its lock, and does not
  * send the blocks again that the chunkservers have confirmed (writedata.c, write_worker, 3.0.117 and 4.59.2).
  *
- * <p>{@code SETVERSION} has other causes too, so every recent one must follow the first two entries. MooseFS 3 logs
+ * <p>{@code SETVERSION} has other causes too. A chunk therefore counts as harmless only if each of its
+ * {@code SETVERSION} entries since {@code acceptedFrom} follows the entries 1 and 2. MooseFS 3 logs
  * none for an acceptance (chunks.c, chunk_do_jobs, 3.0.117), whose effect therefore remains unknown.
  */
 public final class AcceptanceCheck {
@@ -58,8 +59,9 @@ public final class AcceptanceCheck {
     }
 
     /**
-     * Processes an entry. Entries may be missing, malformed or unrecognized. The caller must not pass those that
-     * precede a takeover which may have lost acknowledged entries, because their versions show no gap.
+     * Processes an entry. Entries may be missing, malformed or unrecognized. If a takeover may have lost
+     * acknowledged entries, pass only the entries after it. Such a loss leaves no gap in the numbering, so this class
+     * cannot detect it.
      */
     public void accept(ChangelogEntry entry) {
         if (entry.version() != nextEntry) {
