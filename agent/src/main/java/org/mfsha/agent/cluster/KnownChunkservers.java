@@ -92,8 +92,8 @@ public final class KnownChunkservers {
     }
 
     /**
-     * Records the counts of copies. Every voter does so, because a new leader cannot tell which chunks were already
-     * missing before its predecessor's host was lost.
+     * Records the counts of copies. Every voter does so, because a new leader cannot find out which chunks were
+     * already missing before its predecessor's host was lost.
      *
      * @param chunks must have been read after the list
      */

@@ -42,8 +42,8 @@ import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 public final class Restorer {
     /** The warning for the operator if {@link PlaceholderRemoval} cannot read a checkpoint. */
     public static final String PLACEHOLDERS_REMAIN = "WARNING: MooseFS is newer than mfsha, which cannot remove its"
-            + " placeholder chunkservers from this metadata. If a plain mfsmaster lists chunkservers with port 0, remove"
-            + " them with MooseFS's web interface.";
+            + " placeholder chunkservers from this metadata. If a plain mfsmaster lists chunkservers with port 0,"
+            + " remove them with MooseFS's web interface.";
 
     private static final Duration TIMEOUT = Duration.ofDays(2);
 

@@ -98,7 +98,7 @@ public sealed interface PeerMessage {
             return level >= DELETIONS_LEVEL;
         }
 
-        /** Returns whether the sender can tell placeholder chunkservers from real ones. */
+        /** Returns whether the sender distinguishes placeholder chunkservers from real ones. */
         public boolean knowsPlaceholders() {
             return level >= PLACEHOLDERS_LEVEL;
         }

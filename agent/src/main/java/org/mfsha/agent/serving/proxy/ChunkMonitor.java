@@ -25,9 +25,9 @@ import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Polls mfsmaster for its chunkservers and its counts of copies, from the takeover until this node stops serving. Passes
- * each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and reports missing
- * and endangered chunks. Thread-safe.
+ * Polls mfsmaster for its chunkservers and its counts of copies, from the takeover until this node stops serving.
+ * Passes each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and reports
+ * missing and endangered chunks. Thread-safe.
  */
 final class ChunkMonitor {
     /** The time that mfsmaster has for each reply. */
