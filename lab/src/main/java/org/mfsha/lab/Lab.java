@@ -486,10 +486,12 @@ public final class Lab implements AutoCloseable {
      */
     public void awaitChunkserverDisks(int count, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
+        Optional<String> drained = DrainedChunkserver.of(this).map(Host::address);
         Await.until(count + " chunkservers to report their disks", timeout, () -> {
             ChunkserverList list = queryMaster(timeout, MasterProbe::chunkservers);
             return list.servers().stream()
-                            .filter(server -> server.disks().hasRegular())
+                            .filter(server -> server.disks() != ChunkserverList.Disks.NONE)
+                            .filter(server -> !drained.equals(Optional.of(server.address())))
                             .count()
                     == count;
         });

@@ -36,8 +36,8 @@ public record InterposerProbe(Path program, MasterUser user, Path directory) {
     /**
      * {@code CSTOMA_REGISTER}, step 60, without authorization. An mfsmaster with an {@code AUTH_CODE} replies with a
      * challenge and logs nothing. MooseFS 4 accepts no other request from a new chunkserver (matocsserv.c,
-     * matocsserv_register and matocsserv_gotpacket; 3.0.117 and 4.59.2). The port, which follows the version and the address, is not that of
-     * a placeholder chunkserver, whose replies are never held.
+     * matocsserv_register and matocsserv_gotpacket; 3.0.117 and 4.59.2). The port follows the version and the address.
+     * It is not that of a placeholder chunkserver, whose replies are never held.
      */
     private static final Packet REGISTRATION = new Packet(
             100,

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
@@ -35,6 +36,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests that the placeholder chunkservers are there when they are needed, and that they do no harm. */
 @RequiresLab
@@ -43,6 +45,9 @@ import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 class PlaceholderLabTest {
     private static final SmallSite PAIR = new SmallSite(2, 1, false, false, 0);
     private static final ProcessSelector CHUNKSERVER = new ProcessSelector.Named("mfschunkserver");
+
+    /** mfsmaster fails a request that has waited this long for a chunk (matoclserv.c, CHUNK_WAIT_TIMEOUT). */
+    private static final Duration LOCK_WAIT_TIMEOUT = Duration.ofSeconds(30);
 
     /** Covers the rest of one pass of the chunk loop, and two further ones. */
     private static final Duration THREE_LOOPS =
@@ -122,6 +127,72 @@ class PlaceholderLabTest {
         return log;
     }
 
+    /** mfsmaster would keep a written chunk in its repair queue, and not wake the requests for its lock. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void sharedAppendsDoNotWaitForATimeoutDuringAnAbsenceWithLabelsOrUniqueMode(boolean labels) throws Exception {
+        try (SmallCluster site = SmallCluster.start(Layout.PAIR, PAIR, "CHUNKS_UNIQUE_MODE = " + (labels ? 0 : 1))) {
+            Lab lab = site.lab();
+            String leader = site.master();
+            String standby = site.cluster().otherCandidate(leader);
+            if (labels) {
+                useLabels(lab);
+            }
+            site.write("images", 1);
+            site.cluster().awaitPlaceholders(2);
+
+            lab.kill(standby, CHUNKSERVER);
+            site.cluster().awaitProblem(leader, "chunks-endangered");
+            var slowest = new AtomicLong();
+            List<Future<?>> appenders = new ArrayList<>();
+            for (String client : List.of("client1", leader)) {
+                Path log = lab.mount(client).resolve("log");
+                appenders.add(site.submit(() -> appendAndClose(log, slowest)));
+            }
+            SmallCluster.join(appenders);
+            System.out.printf("RESULT the slowest append took %.1f s%n", slowest.get() / 1e9);
+            assertThat(Duration.ofNanos(slowest.get())).isLessThan(LOCK_WAIT_TIMEOUT);
+
+            site.write("images", 2);
+            site.awaitRecovery();
+            site.cluster().awaitPlaceholders(2);
+            lab.kill(leader, CHUNKSERVER);
+            site.cluster().awaitProblem(leader, "placeholders-interfere", "start any absent chunkserver");
+            site.awaitRecovery();
+            assertThat(site.read("images", SmallCluster.IMAGES)).containsOnly(2L);
+        }
+    }
+
+    private static void useLabels(Lab lab) throws Exception {
+        for (Host host : lab.chunkserverHosts()) {
+            String label = host.name().equals("m1") ? "A" : "B";
+            Files.writeString(host.etc("mfschunkserver.cfg"), "LABELS = " + label + "\n", StandardOpenOption.APPEND);
+            reloadChunkserver(lab, host);
+        }
+        Await.until(
+                "the labels",
+                Cluster.TIMEOUT,
+                () -> lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkservers)
+                        .hasLabels());
+        var tools = new ClientTools(lab.host("client1"));
+        tools.createStorageClass("ab", "-K", "A,B");
+        tools.run("mfssetsclass", "ab", lab.mount("client1").toString());
+    }
+
+    private static void reloadChunkserver(Lab lab, Host host) throws Exception {
+        long pid = lab.processes(host.name(), CHUNKSERVER).getFirst().pid();
+        Commands.run("kill", "-HUP", Long.toString(pid));
+    }
+
+    private static Path appendAndClose(Path log, AtomicLong slowestNanos) throws IOException {
+        for (int count = 0; count < 200; count++) {
+            long startedAt = System.nanoTime();
+            Files.write(log, new byte[64], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            slowestNanos.accumulateAndGet(System.nanoTime() - startedAt, Math::max);
+        }
+        return log;
+    }
+
     @Test
     void markedDiskOfAPairIsEmptiedToAnotherDiskOfItsChunkserver() throws Exception {
         try (SmallCluster site = SmallCluster.start(Layout.PAIR, PAIR)) {
@@ -133,9 +204,7 @@ class PlaceholderLabTest {
             Files.setOwner(replacement, Files.getOwner(old));
 
             Files.writeString(host.etc("mfshdd.cfg"), "*" + old + "\n" + replacement + "\n");
-            long chunkserver =
-                    site.lab().processes(host.name(), CHUNKSERVER).getFirst().pid();
-            Commands.run("kill", "-HUP", Long.toString(chunkserver));
+            reloadChunkserver(site.lab(), host);
 
             Await.until(
                     "all copies on the new disk",

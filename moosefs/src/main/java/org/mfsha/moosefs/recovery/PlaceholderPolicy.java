@@ -1,5 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -30,12 +32,16 @@ public final class PlaceholderPolicy {
     /** Whether all chunkservers have been connected without a break since every chunk last had all its copies. */
     private boolean repaired;
 
+    /** Remembered, because mfsmaster does not list the labels of an absent chunkserver. */
+    private boolean hasSeenLabels;
+
     /**
      * The state of the site at one moment.
      *
      * @param master the version of mfsmaster
      * @param chunks must have been read after the list, so that the counts cover every chunkserver in it
      * @param registrationEnded whether the wait for the real chunkservers after the takeover has ended
+     * @param uniqueMode whether CHUNKS_UNIQUE_MODE is set in mfsmaster.cfg
      * @param olderCandidate whether a candidate runs a release that would take the placeholders for lost chunkservers
      */
     public record Sample(
@@ -43,18 +49,49 @@ public final class PlaceholderPolicy {
             ChunkserverList list,
             ChunkProgress chunks,
             boolean registrationEnded,
+            boolean uniqueMode,
             boolean olderCandidate) {}
 
+    /** A way in which placeholders keep mfsmaster from its work. */
+    public enum Interference {
+        /**
+         * To move a copy to another disk of the same chunkserver, mfsmaster deletes it first. It does so only if every
+         * connected chunkserver has a copy, which a placeholder never has (chunks.c, DELETED_MFR_COPY_TO_MAKE_SPACE).
+         */
+        MARKED_DISK,
+        /**
+         * With labels or CHUNKS_UNIQUE_MODE, a write to a chunk whose goal cannot be reached leaves it in the most
+         * urgent repair queue, unless mfsmaster lowers that goal. Other repairs then get no turn, and a request that
+         * waits for the chunk's lock is not woken (chunks.c, canbefixed in chunk_do_jobs, and chunk_unlock; 4.57.5).
+         */
+        UNREACHABLE_GOAL
+    }
+
     /**
-     * Returns the number of placeholders that should be registered, from 0 to 9. Call this when mfsmaster starts to
-     * listen, and then about once a second.
+     * The result of {@link #decide}.
+     *
+     * @param count the number of placeholders that should be registered, from 0 to 9
+     * @param interference the harm that they may do, which is accepted because data would otherwise be at risk
      */
-    public int decide(Sample sample) {
-        ChunkserverList list = sample.list();
-        repaired = isRepaired(list, sample.chunks());
+    public record Decision(int count, Optional<Interference> interference) {}
+
+    /** Evaluates a sample. Call this when mfsmaster starts to listen, and then about once a second. */
+    public Decision decide(Sample sample) {
+        repaired = isRepaired(sample.list(), sample.chunks());
+        hasSeenLabels |= sample.list().hasLabels();
         if (sample.master().major() < 4 || (sample.registrationEnded() && mayWithdraw(sample))) {
-            return 0;
+            return new Decision(0, Optional.empty());
         }
+        int count = count(sample);
+        // After a disconnection or a return, the next sample usually ends the interference.
+        boolean settled = sample.registrationEnded()
+                && !sample.chunks().registering()
+                && !sample.chunks().disconnecting();
+        return new Decision(count, count > 0 && settled ? interference(sample) : Optional.empty());
+    }
+
+    private static int count(Sample sample) {
+        ChunkserverList list = sample.list();
         int servers = list.servers().size();
         int goal = sample.chunks().highestGoal();
         // Until the chunkservers have registered, the site is assumed to have all that mfsmaster lists.
@@ -85,7 +122,38 @@ public final class PlaceholderPolicy {
             return repaired && sample.chunks().missingChunks() == 0;
         }
         return isLarge(sample, server -> server.disks().hasRegular())
-                || (repaired && (sample.olderCandidate() || isReplacingDisk(sample.list())));
+                || (repaired && (sample.olderCandidate() || interference(sample).isPresent()))
+                || (hasUnreachableGoal(sample) && isHarmlessAbsence(sample));
+    }
+
+    private Optional<Interference> interference(Sample sample) {
+        if (hasUnreachableGoal(sample)) {
+            return Optional.of(Interference.UNREACHABLE_GOAL);
+        }
+        return sample.list().servers().stream().anyMatch(server -> server.disks() == Disks.SOME_MARKED)
+                ? Optional.of(Interference.MARKED_DISK)
+                : Optional.empty();
+    }
+
+    private boolean hasUnreachableGoal(Sample sample) {
+        long usable = sample.list().servers().stream()
+                .filter(server -> server.disks().hasRegular())
+                .count();
+        return (hasSeenLabels || sample.uniqueMode())
+                && usable < sample.chunks().highestGoal();
+    }
+
+    /** Returns whether chunkservers are absent, but every chunk has a current copy on the others. */
+    private static boolean isHarmlessAbsence(Sample sample) {
+        List<Chunkserver> unusable = sample.list().unusable();
+        ChunkProgress chunks = sample.chunks();
+        // The withdrawal is a disconnection too, and must not undo itself.
+        boolean countsAreFinal = !chunks.registering()
+                && (!chunks.disconnecting() || sample.list().placeholders().isEmpty());
+        return !unusable.isEmpty()
+                && unusable.stream().noneMatch(Chunkserver::connected)
+                && countsAreFinal
+                && chunks.missingChunks() == 0;
     }
 
     /**
@@ -100,13 +168,5 @@ public final class PlaceholderPolicy {
                 .distinct()
                 .count();
         return hosts > Math.max(SMALL_SITE_HOSTS, sample.chunks().highestGoal());
-    }
-
-    /**
-     * To move a copy to another disk of the same chunkserver, mfsmaster deletes it first. It does so only if every
-     * connected chunkserver has a copy, which a placeholder never has (chunks.c, DELETED_MFR_COPY_TO_MAKE_SPACE).
-     */
-    private static boolean isReplacingDisk(ChunkserverList list) {
-        return list.servers().stream().anyMatch(server -> server.disks() == Disks.SOME_MARKED);
     }
 }

@@ -15,8 +15,9 @@ import java.util.List;
  *
  * @param servers the real chunkservers
  * @param placeholders the entries of {@link PlaceholderChunkserver}s, which no other method considers
+ * @param hasLabels whether any connected chunkserver has a label (LABELS in mfschunkserver.cfg(5))
  */
-public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> placeholders) {
+public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> placeholders, boolean hasLabels) {
     /** The default of CSSERV_LISTEN_PORT, at which a chunkserver accepts clients and other chunkservers. */
     public static final int DEFAULT_PORT = 9422;
 
@@ -29,9 +30,9 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         placeholders = List.copyOf(placeholders);
     }
 
-    /** Creates a list without placeholders. */
+    /** Creates a list without placeholders and labels. */
     public ChunkserverList(List<Chunkserver> servers) {
-        this(servers, List.of());
+        this(servers, List.of(), false);
     }
 
     /** The space that a chunkserver has reported. An operator marks a disk for removal in mfshdd.cfg(5). */
@@ -101,11 +102,15 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         PayloadReader in = new PayloadReader(context, packet);
         List<Chunkserver> servers = new ArrayList<>();
         List<Chunkserver> placeholders = new ArrayList<>();
+        boolean hasLabels = false;
         while (in.remaining() > 0) {
             Chunkserver entry = parseEntry(in, masterVersion.hasExtendedReplies());
             (entry.port() == PlaceholderChunkserver.PORT ? placeholders : servers).add(entry);
+            in.skip(4 + 4 + 4); // errors, load, grace
+            hasLabels |= in.i32() != 0;
+            in.skip(1); // removal status
         }
-        return new ChunkserverList(servers, placeholders);
+        return new ChunkserverList(servers, placeholders, hasLabels);
     }
 
     private static Chunkserver parseEntry(PayloadReader in, boolean hasTwoAddresses) throws ProtocolException {
@@ -115,9 +120,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
         int port = in.i32() >>> Short.SIZE; // followed by the id
-        Disks disks = parseDisks(in);
-        in.skip(4 + 4 + 4 + 4 + 1); // errors, load, grace, labels, removal status
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks);
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, parseDisks(in));
     }
 
     private static Disks parseDisks(PayloadReader in) throws ProtocolException {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.moosefs.recovery.PlaceholderPolicy.Interference;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -30,7 +32,10 @@ final class PlaceholderPolicyTest {
     private boolean registering;
     private boolean disconnecting;
     private boolean olderCandidate;
+    private boolean labels;
+    private boolean uniqueMode;
     private int placeholders;
+    private Optional<Interference> interference = Optional.empty();
 
     private int decide(String site) {
         List<Chunkserver> servers = new ArrayList<>();
@@ -50,10 +55,13 @@ final class PlaceholderPolicyTest {
             servers.add(new Chunkserver("10.0.0." + host, 9422 + servers.size(), master, state != '-', false, disks));
         }
         var placeholder = new Chunkserver("0.0.0.1", 0, master, true, false, Disks.REGULAR);
-        var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder));
+        var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder), labels);
         var chunks = new ChunkProgress(
                 0, 0, 0, missing, registering, disconnecting, missing > 0 ? goal : 0, goal, fewestCopies);
-        placeholders = policy.decide(new PlaceholderPolicy.Sample(master, list, chunks, registered, olderCandidate));
+        var decision = policy.decide(
+                new PlaceholderPolicy.Sample(master, list, chunks, registered, uniqueMode, olderCandidate));
+        placeholders = decision.count();
+        interference = decision.interference();
         return placeholders;
     }
 
@@ -154,9 +162,11 @@ final class PlaceholderPolicyTest {
         fewestCopies = 1;
         assertThat(decide("- r")).isEqualTo(2);
         assertThat(decide("+ r")).isEqualTo(2);
+        assertThat(interference).contains(Interference.MARKED_DISK);
 
         fewestCopies = ALL;
         assertThat(decide("+ r")).isZero();
+        assertThat(interference).isEmpty();
     }
 
     @Test
@@ -180,6 +190,56 @@ final class PlaceholderPolicyTest {
         fewestCopies = 2;
 
         assertThat(decide("+ r")).isZero();
+    }
+
+    @Test
+    void siteWithLabelsHasNoPlaceholdersDuringAnAbsenceForWhichNoChunkWaits() {
+        labels = true;
+        assertThat(decide("+ +")).isEqualTo(2);
+
+        labels = false; // Only the absent chunkserver has one.
+        disconnecting = true;
+        assertThat(decide("+ -")).isEqualTo(2);
+        assertThat(interference).isEmpty();
+        disconnecting = false;
+        fewestCopies = 1;
+        assertThat(decide("+ -")).isZero();
+        disconnecting = true; // The placeholders themselves.
+        assertThat(decide("+ -")).isZero();
+
+        disconnecting = false;
+        assertThat(decide("+ s")).isEqualTo(2);
+        assertThat(decide("+ +")).isEqualTo(2);
+        assertThat(interference).isEmpty();
+    }
+
+    @Test
+    void missingChunkKeepsThePlaceholdersAlthoughTheyInterfere() {
+        uniqueMode = true;
+        missing = 1;
+
+        assertThat(decide("+ -")).isEqualTo(2);
+        assertThat(interference).contains(Interference.UNREACHABLE_GOAL);
+    }
+
+    @Test
+    void goalAboveTheSizeOfASiteWithLabelsInterferesOnlyUntilTheRepairHasEnded() {
+        labels = true;
+        goal = 3;
+        fewestCopies = 1;
+        assertThat(decide("+ +")).isEqualTo(3);
+        assertThat(interference).contains(Interference.UNREACHABLE_GOAL);
+
+        fewestCopies = 2;
+        assertThat(decide("+ +")).isZero();
+    }
+
+    @Test
+    void absenceThatLeavesEnoughChunkserversChangesNothingDespiteLabels() {
+        labels = true;
+
+        assertThat(decide("+ + -")).isEqualTo(2);
+        assertThat(interference).isEmpty();
     }
 
     @Test

@@ -151,7 +151,8 @@ final class Leader {
                                 false,
                                 Disks.REGULAR))
                         .toList(),
-                Collections.nCopies(master.chunks.placeholders, placeholder));
+                Collections.nCopies(master.chunks.placeholders, placeholder),
+                false);
     }
 
     /** Polls as {@code ChunkMonitor} does. */
@@ -163,8 +164,10 @@ final class Leader {
     }
 
     private void updatePlaceholders() {
-        master.chunks.placeholders = placeholders.decide(new PlaceholderPolicy.Sample(
-                version(), chunkservers(), master.chunks.progress(), progress.finished(), false));
+        master.chunks.placeholders = placeholders
+                .decide(new PlaceholderPolicy.Sample(
+                        version(), chunkservers(), master.chunks.progress(), progress.finished(), false, false))
+                .count();
     }
 
     private void tick() {

@@ -44,16 +44,20 @@ class MasterProbeTest {
 
     @ParameterizedTest
     @CsvSource({"1, 0, 0, REGULAR", "1, 1, 0, REGULAR", "1, 1, 1, SOME_MARKED", "0, 1, 0, ALL_MARKED", "0, 0, 0, NONE"})
-    void decodesKindsOfDisks(long regularSpace, long markedSpace, int markedChunks, Disks expected) throws Exception {
+    void decodesKindsOfDisksAndLabels(long regularSpace, long markedSpace, int markedChunks, Disks expected)
+            throws Exception {
         var master = new MooseVersion(4, 59, 2);
         byte[] list = ByteBuffer.wrap(server(master.toWire(), 1, 4))
                 .putLong(24, regularSpace)
                 .putLong(44, markedSpace)
                 .putInt(52, markedChunks)
+                .putInt(68, markedChunks) // the labels
                 .array();
         try (FakeMaster fake = masterReplying(master, Packet.CSERV_LIST_REPLY, list);
                 MasterProbe probe = MasterProbe.connect(fake.address(), LONG_TIMEOUT)) {
-            assertThat(probe.chunkservers().servers().getFirst().disks()).isEqualTo(expected);
+            ChunkserverList decoded = probe.chunkservers();
+            assertThat(decoded.servers().getFirst().disks()).isEqualTo(expected);
+            assertThat(decoded.hasLabels()).isEqualTo(markedChunks != 0);
         }
     }
 

@@ -48,6 +48,7 @@ public record Status(
             ProblemId.CONFIG_PROBLEM,
             ProblemId.ACCOUNT_UNRESOLVED,
             ProblemId.PLACEHOLDERS_MISSING,
+            ProblemId.PLACEHOLDERS_INTERFERE,
             ProblemId.TASK_FAILED);
 
     public Status {

@@ -124,10 +124,10 @@ final class ChunkMonitor {
         // During the registration, a disconnected chunkserver is not known to be absent.
         ChunkserverList list = registered ? known.update(master) : master.chunkservers();
         ChunkProgress chunks = master.chunkProgress();
+        var sample = new PlaceholderPolicy.Sample(
+                version, list, chunks, registered, known.keepsCopiesApart(), olderCandidate.getAsBoolean());
         try {
-            placeholders.update(
-                    master,
-                    new PlaceholderPolicy.Sample(version, list, chunks, registered, olderCandidate.getAsBoolean()));
+            placeholders.update(master, sample).map(ChunkMonitor::interference).ifPresent(found::add);
         } catch (IOException e) {
             found.add(unprotected("could not update the placeholder chunkservers: " + Failures.message(e)));
         }
@@ -138,6 +138,19 @@ final class ChunkMonitor {
             waiting(list, waiting).ifPresent(found::add);
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
         }
+    }
+
+    private static Problem interference(PlaceholderPolicy.Interference kind) {
+        return ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                switch (kind) {
+                    case MARKED_DISK ->
+                        "MooseFS may not empty a marked disk until all chunkservers are connected and all"
+                                + " chunks have their copies: start any absent chunkserver,"
+                                + " or remove it from MooseFS's list";
+                    case UNREACHABLE_GOAL ->
+                        "a goal exceeds the number of chunkservers, which can stop repairs and delay"
+                                + " shared writes: start any absent chunkserver, or lower that goal";
+                });
     }
 
     private static Problem unprotected(String cause) {

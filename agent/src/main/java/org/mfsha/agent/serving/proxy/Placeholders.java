@@ -69,15 +69,18 @@ final class Placeholders implements AutoCloseable {
      * Registers or withdraws placeholders. Whatever fails is tried again by the next call.
      *
      * @param master the connection on which the sample was taken
+     * @return the harm that the placeholders may now do
      */
-    synchronized void update(MasterProbe master, PlaceholderPolicy.Sample sample) throws IOException {
+    synchronized Optional<PlaceholderPolicy.Interference> update(MasterProbe master, PlaceholderPolicy.Sample sample)
+            throws IOException {
         if (closed) {
-            return;
+            return Optional.empty();
         }
-        int wanted = policy.decide(sample);
+        PlaceholderPolicy.Decision decision = policy.decide(sample);
         int before = connected.size();
         try {
-            resize(wanted, sample.master());
+            resize(decision.count(), sample.master());
+            return decision.interference();
         } finally {
             if (connected.size() != before) {
                 LOG.log(Level.INFO, "mfsmaster now has {0} placeholder chunkservers", connected.size());
