@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -17,8 +16,7 @@ import org.mfsha.moosefs.takeover.replay.PlaceholderRemoval;
 import org.mfsha.moosefs.testing.RealMaster;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 
-/** Registers placeholders with a real mfsmaster. */
-@Tag("moosefs")
+/** Registers placeholders with a real mfsmaster of MooseFS 4. MooseFS 3 never gets any. */
 final class PlaceholderChunkserverIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
