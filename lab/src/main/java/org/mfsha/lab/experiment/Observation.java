@@ -60,9 +60,14 @@ record Observation(
             boolean strict,
             boolean hasChunkserver,
             List<Long> powerOffNanos) {
-        /** Returns whether a chunkserver may be unavailable during the fault. */
+        /**
+         * Returns whether a chunkserver may be unavailable during the fault. A second owner of the virtual IP resets
+         * the connections of chunkservers as well as those of clients.
+         */
         boolean disablesChunkserver() {
-            return planned.kind().disablesChunkserver() || hasChunkserver;
+            return planned.kind().disablesChunkserver()
+                    || hasChunkserver
+                    || planned.kind().outage == FaultKind.Outage.REFUSAL;
         }
     }
 
