@@ -23,7 +23,11 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
 
     /** Reads the quick start as its section "Other layouts" changes it for a witness, and a dedicated master on m1. */
     static GuideDocument quickStartWithWitness() {
-        String name = "docs/quick-start.md";
+        return quickStartWithWitness("docs/quick-start.md");
+    }
+
+    /** Like {@link #quickStartWithWitness()}, for the quick start of another release. */
+    static GuideDocument quickStartWithWitness(String name) {
         String text = String.join("\n", lines(name))
                 .replace(
                         ": m2,m3",

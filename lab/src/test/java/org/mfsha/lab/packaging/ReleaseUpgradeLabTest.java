@@ -63,8 +63,8 @@ class ReleaseUpgradeLabTest {
         hosts.startPlainMooseFs();
         runner = new GuideRunner(hosts);
         hosts.replacePackageFile(previous);
-        var quickStart =
-                GuideDocument.read(previous.resolveSibling("quick-start.md").toString());
+        var quickStart = GuideDocument.quickStartWithWitness(
+                previous.resolveSibling("quick-start.md").toString());
         run(quickStart, quickStart.steps("Create the cluster"));
         hosts.replacePackageFile(PackageFile.built(".deb"));
 
