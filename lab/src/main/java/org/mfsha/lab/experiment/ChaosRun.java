@@ -322,6 +322,7 @@ final class ChaosRun implements AutoCloseable {
                     topology.lab()
                             .chunkserverHosts()
                             .contains(topology.host(active.planned().kind().role)),
+                    topology.lab().chunkserverHosts().contains(topology.host(Role.LEADER)),
                     powerOffs));
         }
 

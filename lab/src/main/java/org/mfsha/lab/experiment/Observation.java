@@ -49,6 +49,7 @@ record Observation(
      * @param synchronous whether the leader listed a synchronous standby just before the round
      * @param strict whether clients wait while there is none
      * @param hasChunkserver whether the fault's host runs a chunkserver
+     * @param smallSite whether the candidates are the chunkservers, so that a chunk often has only one current copy
      * @param powerOffNanos when candidates lost power since the injection started, oldest first
      */
     record InjectedFault(
@@ -59,15 +60,16 @@ record Observation(
             boolean synchronous,
             boolean strict,
             boolean hasChunkserver,
+            boolean smallSite,
             List<Long> powerOffNanos) {
         /**
          * Returns whether a chunkserver may be unavailable during the fault. A second owner of the virtual IP resets
-         * the connections of chunkservers as well as those of clients.
+         * the connections of chunkservers too, which delays clients only at a small site.
          */
         boolean disablesChunkserver() {
             return planned.kind().disablesChunkserver()
                     || hasChunkserver
-                    || planned.kind().outage == FaultKind.Outage.REFUSAL;
+                    || (smallSite && planned.kind().outage == FaultKind.Outage.REFUSAL);
         }
     }
 

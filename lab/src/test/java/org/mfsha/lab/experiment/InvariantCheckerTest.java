@@ -335,6 +335,16 @@ class InvariantCheckerTest {
     }
 
     @Test
+    void allowsForResetChunkserversOnlyAtASmallSite() {
+        scenario.takeovers = List.of();
+        scenario.slowOperations = List.of(slow("g", 11, false));
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+
+        scenario.smallSite = true;
+        assertThat(violations(FaultKind.ADDRESS_TAKEN)).isEmpty();
+    }
+
+    @Test
     void rejectsDamagedChunkEvenIfLossesArePermitted() {
         scenario.missing = List.of(lost(FAULT_START));
         scenario.damagedChunks = List.of("chunk 1 has no valid copy");
@@ -426,6 +436,7 @@ class InvariantCheckerTest {
         private long faultEnd = FAULT_END;
         private boolean synchronous;
         private boolean hasChunkserver;
+        private boolean smallSite;
         private List<Long> powerOffs = List.of(FAULT_EFFECTIVE);
         private long stallNanos = SECOND;
         private long worstNanos = SECOND;
@@ -459,6 +470,7 @@ class InvariantCheckerTest {
                             synchronous,
                             false,
                             hasChunkserver,
+                            smallSite,
                             powerOffs)),
                     faultEnd,
                     metadata,
