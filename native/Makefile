@@ -9,7 +9,7 @@ LDFLAGS ?= -fPIE -static-pie $(HARDENED_LINK)
 OUT := ../build/native
 
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/libmfsha-interposer.so \
-    $(OUT)/liblab-faults.so
+    $(OUT)/liblab-faults.so $(OUT)/lab-slow-link
 
 $(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h)
 $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/control.c hook-client/hook_client.h
@@ -25,6 +25,8 @@ $(OUT)/libmfsha-interposer.so: LDFLAGS = -fPIC -shared -fvisibility=hidden -flto
 # Used only by the lab. Its soname makes the C library accept the preloaded library as the NSS module "lab".
 $(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c
 $(OUT)/liblab-faults.so: LDFLAGS = -fPIC -shared -Wl,-soname,libnss_lab.so.2
+
+$(OUT)/lab-slow-link: ../lab/src/main/c/slow-link.c
 
 $(OUT)/%: Makefile
 	@mkdir -p $(OUT)

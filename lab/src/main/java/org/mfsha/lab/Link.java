@@ -47,7 +47,7 @@ public record Link(Host host, String device, String bridge) {
     }
 
     /**
-     * Delays all frames for the rest of the lab's life, also across power cuts. May be called once, and needs Python.
+     * Delays all frames for the rest of the lab's life, also across power cuts. May be called once.
      *
      * @param millis the delay in each direction
      * @param lostPercent the share of the frames to drop, 0 to 100
@@ -56,9 +56,8 @@ public record Link(Host host, String device, String bridge) {
         String near = device + "-near";
         cut();
         namespace().ip("link", "add", near, "up", "type", "veth", "peer", "name", device + DELAYED_PORT);
-        String script = LabNames.root().resolve("lab/src/main/sh/slow-link.py").toString();
-        List<String> command =
-                List.of("/usr/bin/python3", script, device, near, String.valueOf(millis), String.valueOf(lostPercent));
+        String program = LabNames.root().resolve("build/native/lab-slow-link").toString();
+        List<String> command = List.of(program, device, near, String.valueOf(millis), String.valueOf(lostPercent));
         Commands.start(namespace().inside(command), delayLog());
         try {
             Await.until(
