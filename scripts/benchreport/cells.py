@@ -9,7 +9,7 @@ RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site", "fault", "applications", "large", "limit", "delayed-overhead",
+        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -20,6 +20,8 @@ LOAD = {"operation": {"read", "change", "mixed"}, "connections": int, "plain": T
 STALL = {"slowest_ms": {str: NUMBER}, "errors": dict, "unfinished": int}
 SITE_ROUND = {"fault": str, "hung": bool, "lost": int, "damaged_chunks": int, "errors": dict, "slowest_ms": dict}
 PROGRAMS = {"extract": int, "read": int, "remove": int}
+READERS = {program + suffix: int for program in ("cat", "stat", "list") for suffix in ("", "_beside_writer")}
+CRASH = {"fault": {"process-kill", "host-loss"}, "job_errors": [list], "lock_errors": list, "no_holder": bool, "two_holders": bool}
 LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": list}
 RESULTS = {
     "large": {"plain": LARGE, "mfsha": LARGE},
@@ -32,10 +34,11 @@ RESULTS = {
     "overhead": {"loads": [LOAD], "idle": {str: {"cpu_milli": int, "resident_kib": int}}},
     "sizes": {"measured": {str: NUMBER}},
     "protection": {"measured": {str: NUMBER}},
-    "retry-errors": {"failed_jobs": [int]},
+    "retry-errors": {"crashes": [CRASH]},
     "site": {"rounds": [SITE_ROUND]},
     "fault": {"rounds": [SITE_ROUND]},
     "applications": {"entries": int, "turns_ms": [{"plain": PROGRAMS, "mfsha": PROGRAMS}]},
+    "reading": {"entries": int, "turns_ms": [{"plain": READERS, "mfsha": READERS}]},
     "losses": {"records": [{"record": {"takeover", "recheck", "failure"}}]},
 }
 PARAMETERS = {

@@ -1,6 +1,8 @@
 """Computes the figures that documents quote as <span data-figure="NAME ARGUMENT...">VALUE</span>."""
 import json
 import re
+from functools import reduce
+from operator import getitem
 from statistics import median
 
 from . import registration
@@ -67,9 +69,18 @@ class Data:
             raise NoData
         return rounds
 
-    def application_speeds(self, program, reference="plain", cell="applications"):
+    def results(self, name, series):
+        """Returns the results of a cell's `published` series, or of its `first` one."""
+        cell = self.cell(name)
+        return {"published": cell.results, "first": [trial["result"] for trial in cell.first_series]}[series]
+
+    def crashes(self, system, series="published"):
+        """Returns all crashes of one system under busy jobs."""
+        return [crash for result in self.results(f"retry-errors-{system}", series) for crash in result["crashes"]]
+
+    def application_speeds(self, program, reference="plain", cell="applications", series="published"):
         """Returns for each trial the median of a program's speed with mfsha, in percent of that in another cluster."""
-        trials = self.cell(cell).values("turns_ms")
+        trials = [result["turns_ms"] for result in self.results(cell, series)]
         return [median(100 * turn[reference][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
 
     def text(self, name):
@@ -148,12 +159,21 @@ class Figures:
         counts = [record[key] for record in self._loss_records(name) if key in record]
         return f"{sum(counts):,}" if counts else "-"
 
-    def retry_error_rate(self):
-        """The share of busy jobs that got a false error in a host loss, with the counts behind it."""
-        cell = self._data.cell("retry-errors")
-        losses = [count for trial in cell.values("failed_jobs") for count in trial]
-        jobs = len(losses) * cell.parameters["jobs"]
-        return f"{100 * sum(losses) / jobs:.1f} % ({sum(losses)} of {jobs} jobs in {len(losses)} host losses)"
+    def retry_error_rate(self, system, series="published"):
+        """The share of busy jobs that got a false error in a crash, with the counts behind it."""
+        crashes = self._data.crashes(system, series)
+        failed = [bool(errors) for crash in crashes for errors in crash["job_errors"]]
+        return f"{100 * sum(failed) / len(failed):.0f} % ({sum(failed)} of {len(failed)} jobs in {len(crashes)} crashes)"
+
+    def broken_locks(self, system, harm, series="published"):
+        """The number of crashes after which a mkdir lock had `no_holder` or `two_holders`, and that of all crashes."""
+        crashes = self._data.crashes(system, series)
+        return f"{sum(crash[harm] for crash in crashes)} of {len(crashes)}"
+
+    def round_trip(self, name, *keys):
+        """The measured round trip from the leader. The keys are the cluster, if the cell has several, and the host."""
+        trials = self._data.cell(name).values("round_trip_us")
+        return f"{middle(reduce(getitem, keys, trial) for trial in trials) / 1000:.1f} ms"
 
     def throughput(self, operation, connections, idle="0", reference="plain", cell="overhead"):
         """mfsha's throughput in percent of that of the cluster `plain` or `baseline` in the same turn."""
@@ -194,9 +214,9 @@ class Figures:
         rounds = self._data.rounds(system, fault)
         return f"{sum(bool(each[harm]) for each in rounds)} of {len(rounds)}"
 
-    def application_speed(self, program, cell="applications"):
+    def application_speed(self, program, cell="applications", series="published"):
         """The speed of a program with mfsha, in percent of its speed with plain MooseFS in the same turn."""
-        return f"{median(self._data.application_speeds(program, cell=cell)):.0f} %"
+        return f"{median(self._data.application_speeds(program, cell=cell, series=series)):.0f} %"
 
     def count(self, file, *keys):
         """The integer, or the length of the list, at a path of keys in FILE.json."""

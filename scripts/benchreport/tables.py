@@ -1,4 +1,5 @@
 """Generates the Markdown between each `<!-- NAME -->` and `<!-- end -->` of a document."""
+from collections import Counter
 from statistics import median
 
 from . import registration
@@ -18,6 +19,11 @@ OVERHEAD_LOADS = [
     ("read", 1, 500), ("change", 1, 500), ("mixed", 32, 500),
 ]
 OPERATIONS = {"read": "reads", "change": "changes", "mixed": "mixed"}
+PROGRAMS = {
+    "extract": "`tar --extract`", "extract_with_race": "the same with mfsmount's race", "read": "`tar --compare`",
+    "remove": "`rm -r`", "cat": "`cat`", "cat_beside_writer": "`cat` beside a writer", "stat": "`stat`",
+    "stat_beside_writer": "`stat` beside a writer", "list": "`ls -lR`", "list_beside_writer": "`ls -lR` beside a writer",
+}
 # The prefix of the names of some jobs of a chaos run, and their description.
 SITE_JOBS = {
     "unrelated": "an unrelated job", "inbox": "the inbox", "images": "an image or snapshot", "appends": "an append",
@@ -170,13 +176,38 @@ def applications(data, cell="applications"):
     turns = [turn for trial in data.cell(cell).values("turns_ms") for turn in trial]
     baseline = baseline_header(data, cell)
     rows = []
-    for program, command in {"extract": "`tar --extract`", "read": "`tar --compare`", "remove": "`rm -r`"}.items():
+    for program, command in PROGRAMS.items():
+        if program not in turns[0]["mfsha"]:
+            continue
         speeds = data.application_speeds(program, cell=cell)
         times = (seconds(median(turn[system][program] for turn in turns)) for system in ("plain", "mfsha"))
         rows.append([command, *times, f"{median(speeds):.0f} %", f"{min(speeds):.0f} to {max(speeds):.0f} %"])
         if baseline:
             rows[-1].append(f"{median(data.application_speeds(program, 'baseline', cell)):.0f} %")
     return table(["program", "plain, seconds", "mfsha, seconds", "speed with mfsha", "range of the trials", *baseline], rows)
+
+
+def retry_error_column(crashes):
+    """Returns the values of one system and fault by the names of their rows."""
+    jobs = [errors for crash in crashes for errors in crash["job_errors"]]
+    errors = [f"job: `{error}`" for job in jobs for error in job]
+    errors += [f"lock: `{error}`" for crash in crashes for error in crash["lock_errors"]]
+    return {
+        "crashes": len(crashes),
+        "jobs with a false error": f"{sum(map(bool, jobs))} of {len(jobs)}",
+        "lock without a holder": sum(crash["no_holder"] for crash in crashes),
+        "lock with two holders": sum(crash["two_holders"] for crash in crashes),
+        **Counter(errors),
+    }
+
+
+def retry_errors(data):
+    columns = {
+        f"{system}: {name}": retry_error_column([crash for crash in data.crashes(system) if crash["fault"] == fault])
+        for system in ("mfsha", "plain") for fault, name in {"process-kill": "mfsmaster killed", "host-loss": "host loss"}.items()
+    }
+    names = dict.fromkeys([*retry_error_column([]), *sorted(set().union(*columns.values()))])
+    return table(["count", *columns], [[name, *(column.get(name, 0) for column in columns.values())] for name in names])
 
 
 def median_size(trials, name):
@@ -268,5 +299,7 @@ SECTIONS = {
     "stalls": stalls, "overhead": overhead, "resources": resources, "losses": losses, "cells": provenance,
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
-    "delayed applications": lambda data: applications(data, "applications-1ms"),
+    "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
+    "reading": lambda data: applications(data, "reading-1ms"),
+    "reading with a distant standby": lambda data: applications(data, "reading-standby-10ms"),
 }

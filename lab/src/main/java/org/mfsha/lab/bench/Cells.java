@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.HostProfile;
 import org.mfsha.lab.LabException;
+import org.mfsha.lab.bench.ApplicationTrial.Programs;
 import org.mfsha.lab.bench.Trial.Case;
 import org.mfsha.lab.bench.Trial.Tool;
 
@@ -39,8 +40,10 @@ final class Cells {
             losses("host-loss", "--hosts", false, LOSS_TRIALS),
             new Cell("overhead", "overhead", TRIALS, 70, Map.of(), (runner, _) -> runner.overhead(false)),
             new Cell("overhead-1ms", "delayed-overhead", TRIALS, 30, Map.of(), (runner, _) -> runner.overhead(true)),
-            new Cell("applications", "applications", TRIALS, 70, Map.of(), (runner, _) -> runner.applications(false)),
-            new Cell("applications-1ms", "applications", 3, 150, Map.of(), (runner, _) -> runner.applications(true)),
+            applications("applications", TRIALS, Programs.ARCHIVING, Network.DIRECT),
+            applications("applications-1ms", 3, Programs.ARCHIVING, Network.DELAYED),
+            applications("reading-1ms", TRIALS, Programs.READING, Network.DELAYED),
+            applications("reading-standby-10ms", 3, Programs.READING, Network.DISTANT_STANDBY),
             new Cell(
                     "protection-5m",
                     "protection",
@@ -48,13 +51,8 @@ final class Cells {
                     150,
                     Map.of("files", 5 * MILLION),
                     (runner, _) -> runner.protection(5 * MILLION)),
-            new Cell(
-                    "retry-errors",
-                    "retry-errors",
-                    LOSS_TRIALS,
-                    120,
-                    Map.of("jobs", RetryErrorTrial.JOBS),
-                    (runner, _) -> runner.retryErrors()),
+            retryErrors(ComparedClusters.MFSHA, 6),
+            retryErrors(ComparedClusters.PLAIN, 2),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),
@@ -182,6 +180,21 @@ final class Cells {
                         "mounts",
                         mounts),
                 (runner, trial) -> runner.stall(new Trial(trial, tool, fault, files, chunkservers, mounts, profile)));
+    }
+
+    private static Cell applications(String name, int trials, Programs programs, Network network) {
+        String kind = programs == Programs.READING ? "reading" : "applications";
+        return new Cell(name, kind, trials, 70, Map.of(), (runner, _) -> runner.applications(programs, network));
+    }
+
+    private static Cell retryErrors(String system, int trials) {
+        return new Cell(
+                "retry-errors-" + system,
+                "retry-errors",
+                trials,
+                90,
+                Map.of("jobs", RetryErrorTrial.JOBS),
+                (runner, _) -> runner.retryErrors(system.equals(ComparedClusters.PLAIN)));
     }
 
     private static Cell registration(int chunkservers, Trial.Activity activity, String suffix) {

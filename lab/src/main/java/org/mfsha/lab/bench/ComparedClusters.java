@@ -9,9 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
-import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.Link;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.system.Commands;
 
@@ -28,9 +26,6 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
     static final String BASELINE = "baseline";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-
-    /** A round trip passes four links, and forwarding a frame takes about another 0.1 ms. */
-    private static final double LINK_DELAY_MILLIS = 0.15;
 
     /** Measures the values of a trial. */
     interface Measurement {
@@ -55,7 +50,10 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
                 : lab.awaitLeader(0, TIMEOUT).node();
     }
 
-    /** Runs a trial, and adds the baseline's commit to its values. It fails unless replication stays synchronous. */
+    /**
+     * Runs a trial, and adds the measured round trips and the baseline's commit to its values. It fails unless
+     * replication stays synchronous.
+     */
     Result measure(Measurement measurement) throws IOException, InterruptedException, TimeoutException {
         Map<String, Long> before = synchronousSinceMillis();
         Map<String, Object> values = new LinkedHashMap<>(measurement.run());
@@ -64,6 +62,11 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
             return Result.failed("replication was not synchronous during the whole trial; it was synchronous since "
                     + before + " at the start, and since " + after + " at the end");
         }
+        Map<String, Object> roundTrips = new LinkedHashMap<>();
+        for (String name : labs.keySet()) {
+            roundTrips.put(name, Network.roundTripsMicros(lab(name)));
+        }
+        values.put("round_trip_us", roundTrips);
         if (baseline.isPresent()) {
             values.put(
                     BASELINE, Commands.run("git", "-C", baseline.get().toString(), "rev-parse", "--short=12", "HEAD"));
@@ -83,15 +86,5 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
             }
         }
         return since;
-    }
-
-    /** Gives the network of each cluster a round trip of about 1 ms between any two hosts. */
-    ComparedClusters delayed() throws IOException, InterruptedException {
-        for (Lab lab : labs.values()) {
-            for (Host host : lab.hosts()) {
-                Link.of(host).delay(LINK_DELAY_MILLIS, 0);
-            }
-        }
-        return this;
     }
 }

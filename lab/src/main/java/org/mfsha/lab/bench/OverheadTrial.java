@@ -58,7 +58,7 @@ record OverheadTrial(ComparedClusters clusters) {
         return clusters.measure(() -> Map.of("loads", compare(LOADS), "idle", idleAgents()));
     }
 
-    /** Like {@link #run}, for {@link ComparedClusters#delayed} clusters. */
+    /** Like {@link #run}, for clusters with a {@link Network#DELAYED} network. */
     Result runDelayed() throws IOException, InterruptedException, TimeoutException {
         return clusters.measure(() -> Map.of("loads", compare(DELAYED_LOADS)));
     }
@@ -143,7 +143,7 @@ record OverheadTrial(ComparedClusters clusters) {
     }
 
     /** Returns the process that serves the clients. Its children, such as the changelog writer, can use other CPUs. */
-    private static HostProcess master(Lab lab, String host) throws IOException {
+    static HostProcess master(Lab lab, String host) throws IOException {
         List<HostProcess> processes = lab.processes(host, ProcessSelector.MFSMASTER);
         List<Long> pids = processes.stream().map(HostProcess::pid).toList();
         return processes.stream()

@@ -1,117 +1,167 @@
 package org.mfsha.lab.bench;
 
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
-import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.LabException;
+import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RecoveryWait;
+import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Signals;
 
 /**
- * Measures how often a host loss gives a busy job a false {@code ENOENT} or {@code EEXIST}. Each job creates, renames
- * and removes entries in a private directory without a pause, and never reuses a name, so every such error is false.
+ * Measures how often a crash gives a busy job a false error, or breaks a {@link DirectoryLock}. Each mount has one job
+ * and one contender for the lock. The crashes alternate between a killed mfsmaster and a lost host. In a lab without
+ * agents, mfsmaster is started again at once.
+ *
+ * <p>The network is {@link Network#DELAYED}. Without a delay, requests mostly wait for a CPU, so a crash seldom occurs
+ * between the replication of a change and its reply.
  */
-final class RetryErrorTrial {
-    static final int JOBS = 8;
+record RetryErrorTrial(Lab lab) {
+    static final int JOBS = 3;
 
-    private static final int LOSSES = 10;
+    private static final int CRASHES = 10;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** The operations of each job before the fault, and after the takeover. */
-    private static final int PROGRESS = 100;
+    /** The rounds of each job and contender before the crash, and after it. */
+    private static final int PROGRESS = 10;
 
-    private static final int STEPS = 5;
-
-    private final Lab lab;
-
-    private static final class Job implements SequentialJobs.Operation {
-        final Path directory;
-        final AtomicLong completed = new AtomicLong();
-        volatile boolean failed;
-
-        Job(Path directory) {
-            this.directory = directory;
-        }
+    /** Changes names in a private directory without a pause. It never reuses a name, so every error is false. */
+    private record Job(Path directory, List<String> errors) implements SequentialJobs.Operation {
+        private static final List<Step> STEPS = List.of(
+                new Step("create", (first, _) -> Files.createFile(first)),
+                new Step("rename", (first, second) -> Files.move(first, second, StandardCopyOption.ATOMIC_MOVE)),
+                new Step("link", (_, second) -> Files.createLink(Path.of(second + "-link"), second)),
+                new Step("unlink", (_, second) -> Files.delete(second)),
+                new Step("symlink", (first, _) -> Files.createSymbolicLink(Path.of(first + "-link"), first)),
+                new Step("mkdir", (first, _) -> Files.createDirectory(Path.of(first + "-directory"))),
+                new Step("rmdir", (first, _) -> Files.delete(Path.of(first + "-directory"))));
 
         @Override
-        public void run(long number) throws IOException {
-            Path created = directory.resolve("a" + number / STEPS);
-            Path renamed = directory.resolve("b" + number / STEPS);
-            Path subdirectory = directory.resolve("c" + number / STEPS);
-            try {
-                switch ((int) (number % STEPS)) {
-                    case 0 -> Files.createFile(created);
-                    case 1 -> Files.move(created, renamed, StandardCopyOption.ATOMIC_MOVE);
-                    case 2 -> Files.delete(renamed);
-                    case 3 -> Files.createDirectory(subdirectory);
-                    default -> Files.delete(subdirectory);
+        public void run(long number) {
+            for (Step step : STEPS) {
+                try {
+                    step.call().run(directory.resolve("a" + number), directory.resolve("b" + number));
+                } catch (IOException failure) {
+                    errors.add(describe(step.name(), failure));
+                    return; // The errors of the following steps could be correct.
                 }
-            } catch (NoSuchFileException | FileAlreadyExistsException _) {
-                failed = true;
             }
-            completed.incrementAndGet();
         }
     }
 
-    RetryErrorTrial(Lab lab) {
-        this.lab = lab;
+    private record Step(String name, Call call) {}
+
+    private interface Call {
+        void run(Path first, Path second) throws IOException;
     }
 
+    static LabSpec spec(LabSpec named, boolean plain) {
+        return plain ? named.asBare().withHosts(1, 0, 2, JOBS) : named.withHosts(2, 1, 2, JOBS);
+    }
+
+    /** Returns an error as the raw data shows it, such as {@code mkdir EEXIST}. */
+    static String describe(String call, IOException failure) {
+        return call + " " + ErrnoNames.in(failure.toString()).orElseGet(failure::toString);
+    }
+
+    /** Runs the trial in a new lab. It fails if an error occurs before a crash. */
     Result run() throws IOException, InterruptedException, TimeoutException {
+        Network.DELAYED.applyTo(lab);
         List<Path> mounts = new ArrayList<>();
         for (Host client : lab.hosts(HostKind.CLIENT)) {
             mounts.add(lab.mount(client.name()));
         }
-        List<Long> failedJobs = new ArrayList<>();
-        for (int loss = 0; loss < LOSSES; loss++) {
-            failedJobs.add(loseLeader(mounts));
+        awaitReadyLeader();
+        Map<String, Long> roundTrips = Network.roundTripsMicros(lab);
+        List<Map<String, Object>> crashes = new ArrayList<>();
+        for (int crash = 0; crash < CRASHES; crash++) {
+            crashes.add(measure(crash % 2 == 0 ? Trial.Case.PROCESS_KILL : Trial.Case.HOST_LOSS, mounts));
         }
-        return Result.ok(Map.of("failed_jobs", failedJobs));
+        return Result.ok(Map.of("round_trip_us", roundTrips, "crashes", crashes));
     }
 
-    /** Returns the number of jobs that got a false error. */
-    private long loseLeader(List<Path> mounts) throws IOException, InterruptedException, TimeoutException {
-        AgentStatus leader = lab.awaitLeader(0, TIMEOUT);
-        lab.awaitHot(lab.otherCandidate(leader.node()), TIMEOUT);
-        lab.awaitSynchronous(TIMEOUT);
-        Await.until(
-                "the end of the recovery",
-                TIMEOUT,
-                () -> !lab.agent(leader.node()).status().recovering());
+    private Map<String, Object> measure(Trial.Case fault, List<Path> mounts)
+            throws IOException, InterruptedException, TimeoutException {
+        String leader = awaitReadyLeader();
+        Path lockName = Files.createTempDirectory(mounts.getFirst(), "shared")
+                .getFileName()
+                .resolve("lock");
+        var lock = new DirectoryLock(
+                mounts.stream().map(mount -> mount.resolve(lockName)).toList());
         List<Job> jobs = new ArrayList<>();
         try (var running = new SequentialJobs()) {
-            for (int i = 0; i < JOBS; i++) {
-                jobs.add(new Job(Files.createTempDirectory(mounts.get(i % mounts.size()), "job")));
-                running.start("job" + i, Duration.ZERO, jobs.getLast());
+            for (Path mount : mounts) {
+                jobs.add(new Job(Files.createTempDirectory(mount, "job"), new CopyOnWriteArrayList<>()));
+                running.start("job" + jobs.size(), Duration.ZERO, jobs.getLast());
+                running.start("contender" + jobs.size(), Duration.ZERO, _ -> lock.contend(mount.resolve(lockName)));
             }
-            awaitProgress(jobs);
-            lab.powerOff(leader.node());
-            lab.awaitLeader(leader.epoch(), TIMEOUT);
-            awaitProgress(jobs);
+            running.awaitProgress(PROGRESS, TIMEOUT);
+            if (!lock.errors().isEmpty()
+                    || jobs.stream().anyMatch(job -> !job.errors().isEmpty())) {
+                throw new LabException("errors occurred before the crash: " + jobs + ", lock " + lock.errors());
+            }
+            crashAndRestart(fault, leader);
+            running.awaitProgress(PROGRESS, TIMEOUT);
+            RecoveryWait.awaitAgent(lab, TIMEOUT); // The mounts reconnect once more at the end of the recovery.
+            running.awaitProgress(2, TIMEOUT);
+            lock.stop();
             running.stop(TIMEOUT);
         }
-        lab.powerOn(leader.node());
-        return jobs.stream().filter(job -> job.failed).count();
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("fault", Trial.id(fault));
+        result.put("job_errors", jobs.stream().map(Job::errors).toList());
+        result.put("lock_errors", lock.errors());
+        result.put("no_holder", lock.isOrphaned());
+        result.put("two_holders", lock.hadTwoHolders());
+        return result;
     }
 
-    private static void awaitProgress(List<Job> jobs) throws IOException, InterruptedException, TimeoutException {
-        List<Long> targets =
-                jobs.stream().map(job -> job.completed.get() + PROGRESS).toList();
-        for (int i = 0; i < jobs.size(); i++) {
-            AtomicLong completed = jobs.get(i).completed;
-            long target = targets.get(i);
-            Await.until("the progress of job " + i, TIMEOUT, () -> completed.get() >= target);
+    /** Returns the leader as soon as it has a hot, synchronous standby and no recovery. */
+    private String awaitReadyLeader() throws IOException, InterruptedException, TimeoutException {
+        String leader = ComparedClusters.leader(lab);
+        if (!lab.spec().bare()) {
+            lab.awaitHot(lab.otherCandidate(leader), TIMEOUT);
+            lab.awaitSynchronous(TIMEOUT);
+            RecoveryWait.awaitAgent(lab, TIMEOUT);
         }
+        return leader;
+    }
+
+    private void crashAndRestart(Trial.Case fault, String leader)
+            throws IOException, InterruptedException, TimeoutException {
+        long epoch = lab.spec().bare() ? 0 : lab.awaitLeader(0, TIMEOUT).epoch();
+        if (fault == Trial.Case.HOST_LOSS) {
+            // Otherwise, mfsmaster would still execute the requests that are in its delayed link when that is cut.
+            lab.freeze(leader, ProcessSelector.ALL);
+            lab.powerOff(leader);
+        } else if (lab.spec().bare()) {
+            // As in a real crash, the child process survives, and finishes writing the changelog.
+            Signals.KILL.send(List.of(OverheadTrial.master(lab, leader).pid()));
+        } else {
+            Lab.requireMatch(lab.kill(leader, ProcessSelector.MFSMASTER), ProcessSelector.MFSMASTER, leader);
+        }
+        if (lab.spec().bare()) {
+            Await.until(
+                    "the exit of mfsmaster",
+                    TIMEOUT,
+                    () -> lab.processes(leader, ProcessSelector.MFSMASTER).isEmpty());
+        } else {
+            lab.awaitLeader(epoch, TIMEOUT);
+        }
+        lab.powerOn(leader);
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.LongStream;
@@ -24,6 +25,7 @@ final class SequentialJobs implements AutoCloseable {
     private static final int FILE_BYTES = 4096;
 
     private final Map<String, FutureTask<long[]>> jobs = new LinkedHashMap<>();
+    private final Map<String, Semaphore> progress = new LinkedHashMap<>();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /** One step of a job. */
@@ -52,6 +54,8 @@ final class SequentialJobs implements AutoCloseable {
 
     /** Starts a job whose operations start at least {@code interval} apart. */
     void start(String name, Duration interval, Operation operation) {
+        var completed = new Semaphore(0);
+        progress.put(name, completed);
         FutureTask<long[]> job = new FutureTask<>(() -> {
             LongStream.Builder completions = LongStream.builder();
             long next = System.nanoTime();
@@ -59,11 +63,22 @@ final class SequentialJobs implements AutoCloseable {
                 next = System.nanoTime() + interval.toNanos();
                 operation.run(number);
                 completions.add(System.nanoTime());
+                completed.release();
             }
             return completions.build().toArray();
         });
         jobs.put(name, job);
         Thread.ofPlatform().daemon().name(name).start(job);
+    }
+
+    /** Waits until each job has completed this many further operations. The timeout applies to each job. */
+    void awaitProgress(int operations, Duration timeout) throws InterruptedException, TimeoutException {
+        progress.values().forEach(Semaphore::drainPermits);
+        for (var job : progress.entrySet()) {
+            if (!job.getValue().tryAcquire(operations, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw new TimeoutException("the job " + job.getKey() + " made no progress: " + jobs.get(job.getKey()));
+            }
+        }
     }
 
     /**

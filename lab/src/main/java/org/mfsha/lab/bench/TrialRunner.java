@@ -201,8 +201,8 @@ public final class TrialRunner extends Experiment {
         }
     }
 
-    Result retryErrors() throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(Lab.up(nextCluster().withHosts(2, 1, 2, 2)), "retry-errors")) {
+    Result retryErrors(boolean plain) throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster = guard(Lab.up(RetryErrorTrial.spec(nextCluster(), plain)), "retry-errors")) {
             return new RetryErrorTrial(cluster.lab()).run();
         }
     }
@@ -210,17 +210,18 @@ public final class TrialRunner extends Experiment {
     /** All trials of a process share their clusters, because an agent needs minutes to compile its periodic tasks. */
     Result overhead(boolean delayed) throws IOException, InterruptedException, TimeoutException {
         if (overhead.isEmpty()) {
-            ComparedClusters clusters = startCompared("overhead", 0);
-            overhead = Optional.of(new OverheadTrial(delayed ? clusters.delayed() : clusters));
+            ComparedClusters clusters = startCompared("overhead", 0, delayed ? Network.DELAYED : Network.DIRECT);
+            overhead = Optional.of(new OverheadTrial(clusters));
         }
         return delayed ? overhead.get().runDelayed() : overhead.get().run();
     }
 
     /** All trials of a process share their clusters, as those of {@link #overhead} do. */
-    Result applications(boolean delayed) throws IOException, InterruptedException, TimeoutException {
+    Result applications(ApplicationTrial.Programs programs, Network network)
+            throws IOException, InterruptedException, TimeoutException {
         if (applications.isEmpty()) {
-            ComparedClusters clusters = startCompared("applications", 1);
-            applications = Optional.of(ApplicationTrial.prepare(delayed ? clusters.delayed() : clusters, output()));
+            ComparedClusters clusters = startCompared("applications", 1, network);
+            applications = Optional.of(ApplicationTrial.prepare(clusters, programs, output()));
         }
         return applications.get().run();
     }
@@ -231,7 +232,8 @@ public final class TrialRunner extends Experiment {
      *
      * @param metaloggers the number of metaloggers in the plain cluster
      */
-    ComparedClusters startCompared(String cell, int metaloggers) throws IOException, InterruptedException {
+    ComparedClusters startCompared(String cell, int metaloggers, Network network)
+            throws IOException, InterruptedException, TimeoutException {
         Optional<Path> baseline = Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
                 .map(Path::of)
                 .map(Path::toAbsolutePath);
@@ -248,6 +250,7 @@ public final class TrialRunner extends Experiment {
             labs.put(
                     spec.getKey(),
                     guard(Lab.up(spec.getValue()), cell + "-" + spec.getKey()).lab());
+            network.applyTo(labs.get(spec.getKey()));
         }
         return new ComparedClusters(labs, baseline);
     }

@@ -8,7 +8,8 @@
  * <p>{@code RecoverySeries} provides and reuses clusters, and {@code RecoveryTrial} injects one fault under an
  * open-loop load on cold files. {@code OverheadTrial} compares mfsha's throughput with a plain mfsmaster's,
  * {@code ApplicationTrial} does the same for programs on a mount, and {@code Sizes} measures the resources that mfsha
- * needs.
+ * needs. {@code RetryErrorTrial} counts the false errors after crashes. {@code Network} delays the links for these
+ * trials, because a lab without delay hides the cost of waiting for the standby.
  *
  * <p>Trials access a tool only through {@code SystemUnderTest}. Each tool is configured as an operator would configure
  * it. {@code MfshaSystem} runs two candidates and a witness. {@code ScriptedSystem} is the traditional setup; its

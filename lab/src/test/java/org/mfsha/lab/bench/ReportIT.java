@@ -250,12 +250,21 @@ class ReportIT {
     }
 
     @Test
-    void retryErrorRateCountsEveryJobOfEveryHostLoss() throws Exception {
-        Files.writeString(readme, "<span data-figure=\"retry_error_rate\"></span>\n");
-        String cell = "retry-errors";
-        String trial = record(cell, cell, "{'failed_jobs': [0, 2, 1]}").replace("\"files\"", "\"jobs\": 8, \"files\"");
-        append(cell, trial, trial);
-        assertThat(report()).contains(">12.5 % (6 of 48 jobs in 6 host losses)<");
+    void retryErrorRateCountsEachJobOncePerCrash() throws Exception {
+        Files.writeString(readme, """
+                <span data-figure="retry_error_rate mfsha"></span>
+                <span data-figure="broken_locks mfsha no_holder first"></span>
+                <!-- retry errors -->
+                <!-- end -->
+                """);
+        String result = "{'crashes': [{'fault': 'host-loss', 'job_errors': [['link EIO', 'link EIO'], [], []], "
+                + "'lock_errors': [], 'no_holder': true, 'two_holders': false}]}";
+        for (String cell : List.of("retry-errors-mfsha", "retry-errors-plain")) {
+            String trial = record(cell, "retry-errors", result).replace("\"files\"", "\"jobs\": 3, \"files\"");
+            append(cell, trial, trial);
+        }
+        assertThat(report())
+                .contains(">33 % (2 of 6 jobs in 2 crashes)<", ">2 of 2<", "| job: `link EIO` | 0 | 4 | 0 | 4 |");
     }
 
     /** Returns a trial in which each load has three turns, with 50, 40 and 90 % of the plain throughput. */
