@@ -13,9 +13,11 @@
 
 static const struct control no_control;
 static struct status no_status;
+static struct ring no_ring;
 
 const struct control *control = &no_control;
 struct status *status = &no_status;
+struct ring *ring = &no_ring;
 
 static int channel = -1;
 
@@ -70,6 +72,7 @@ void agent_disconnect(void) {
     channel = -1;
     control = &no_control;
     status = &no_status;
+    ring = &no_ring;
 }
 
 /* Fills in the descriptors that the main loop must also wait for, and returns their number. */
@@ -86,12 +89,13 @@ nfds_t agent_list_descriptors(struct pollfd *set) {
 
 static void map_pages(int control_fd, int status_fd) {
     void *control_page = mmap(NULL, sizeof *control, PROT_READ, MAP_SHARED, control_fd, 0);
-    void *status_page = mmap(NULL, sizeof *status, PROT_READ | PROT_WRITE, MAP_SHARED, status_fd, 0);
+    struct status_page *status_page = mmap(NULL, sizeof *status_page, PROT_READ | PROT_WRITE, MAP_SHARED, status_fd, 0);
     if (control_page == MAP_FAILED || status_page == MAP_FAILED) {
         abort(); /* mfsmaster could never reply. Its exit lets another node take over. */
     }
     control = control_page;
-    status = status_page;
+    status = &status_page->status;
+    ring = &status_page->ring;
     STORE(status->end, no_status.end);
 }
 

@@ -3,6 +3,11 @@
  * Provides the stream to which mfsmaster appends its changelog, and reads the version at the start of each line. With
  * CHANGELOG_SAVE_MODE 1 or 2, mfsmaster writes an entry there before it sends anything that depends on the entry
  * (changelog.c, changelog_mr; 3.0.117 to 4.59.2). The versions are known even if the disk is full.
+ *
+ * The entries reach the file only before the first message that may depend on them, or before mfsmaster waits. By then,
+ * their replies are usually recorded, so a change that is salvaged from a killed mfsmaster has its reply record. A
+ * reply to the agent, a full buffer, or asynchronous replication can write an entry a moment earlier. To all other
+ * processes, a killed mfsmaster seems to have died before it executed the buffered entries.
  */
 #include "interposer.h"
 
@@ -17,11 +22,22 @@ struct scanner {
     int64_t end; /* one more than the highest version so far */
 };
 
+/* Covers every change of a name. The longest is a symbolic link to 4,096 characters that all need escaping. */
+#define LINE_BYTES 16384
+
+#define BUFFER_BYTES 65536
+
 static struct {
     FILE *stream;
     char name[NAME_MAX];
     int fd; /* -1 while the file cannot be opened */
     struct scanner scanner;
+    char line[LINE_BYTES];
+
+    bool needs_sync;
+    int64_t flushed; /* the version of the first entry that may still be in the buffer */
+    size_t length;
+    char buffer[BUFFER_BYTES];
 } changelog;
 
 static void scan_versions(struct scanner *scanner, const char *text, size_t length) {
@@ -42,13 +58,7 @@ static void scan_versions(struct scanner *scanner, const char *text, size_t leng
     }
 }
 
-/*
- * Always reports success, because the C library would otherwise discard entries without passing them to this function.
- * mfsmaster ignores the result in any case, and the agent notices a gap in the file.
- */
-static ssize_t append_entries(void *cookie __attribute__((unused)), const char *text, size_t length) {
-    scan_versions(&changelog.scanner, text, length);
-    STORE(status->end, changelog.scanner.end);
+static void write_to_file(const char *text, size_t length) {
     if (changelog.fd < 0) {
         changelog.fd = open(changelog.name, O_WRONLY | O_CREAT | O_APPEND, 0666);
     }
@@ -59,10 +69,57 @@ static ssize_t append_entries(void *cookie __attribute__((unused)), const char *
         }
         done += (size_t) written;
     }
+}
+
+/* Writes the buffered entries to the file, unless it already has all those before a version. */
+void changelog_flush(int64_t version) {
+    if (version <= changelog.flushed) {
+        return;
+    }
+    if (changelog.length > 0) {
+        write_to_file(changelog.buffer, changelog.length);
+    }
+    if (changelog.needs_sync) {
+        fsync(changelog.fd); /* mfsmaster ignores the result too. */
+    }
+    changelog.length = 0;
+    changelog.needs_sync = false;
+    changelog.flushed = changelog.scanner.end;
+}
+
+static void interpret(const char *text, size_t length) {
+    const bool starts_line = !changelog.scanner.in_entry && changelog.scanner.version == 0;
+    scan_versions(&changelog.scanner, text, length);
+    STORE(status->end, changelog.scanner.end);
+    struct entry entry;
+    if (starts_line && entry_parse(text, length, &entry) && entry.version + 1 == status->end) {
+        dependencies_add_entry(&entry);
+        records_add_entry(&entry);
+    } else {
+        dependencies_add_barrier();
+        early_opens_reset();
+    }
+}
+
+/*
+ * Always reports success, because the C library would otherwise discard entries without passing them to this function.
+ * mfsmaster ignores the result in any case, and the agent notices a gap in the file.
+ */
+static ssize_t append_entries(void *cookie __attribute__((unused)), const char *text, size_t length) {
+    interpret(text, length);
+    if (length <= BUFFER_BYTES - changelog.length) {
+        memcpy(changelog.buffer + changelog.length, text, length);
+        changelog.length += length;
+    } else {
+        write_to_file(changelog.buffer, changelog.length);
+        write_to_file(text, length);
+        changelog.length = 0;
+    }
     return (ssize_t) length;
 }
 
 static int close_file(void *cookie __attribute__((unused))) {
+    changelog_flush(INT64_MAX);
     changelog.stream = NULL;
     return changelog.fd < 0 ? 0 : system_close(changelog.fd);
 }
@@ -73,14 +130,14 @@ FILE *changelog_open(const char *name) {
     changelog.fd = -1;
     changelog.stream = fopencookie(NULL, "a", (cookie_io_functions_t) {.write = append_entries, .close = close_file});
     /* Line buffering delivers each entry at once, even if mfsmaster does not flush the stream. */
-    if (changelog.stream == NULL || setvbuf(changelog.stream, NULL, _IOLBF, 0) != 0) {
+    if (changelog.stream == NULL || setvbuf(changelog.stream, changelog.line, _IOLBF, LINE_BYTES) != 0) {
         abort(); /* As mfsmaster does when it is out of memory. Otherwise it would run without a changelog. */
     }
     return changelog.stream;
 }
 
-/* Returns whether a stream is the changelog, and sets *fd to the descriptor of the changelog's file. */
-bool changelog_is_stream(const FILE *stream, int *fd) {
-    *fd = changelog.fd;
+/* Returns whether a stream is the changelog. If so, the next flush also syncs the file. */
+bool changelog_request_sync(const FILE *stream) {
+    changelog.needs_sync |= stream == changelog.stream;
     return stream == changelog.stream;
 }

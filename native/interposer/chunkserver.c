@@ -22,10 +22,9 @@
 #define PORT_OFFSET (HEADER_BYTES + 9)
 
 /*
- * Only these statuses prove that a deletion has ended. After any other, such as a timeout, an earlier command for the
- * same copy may still be running.
+ * Only this status and STATUS_OK prove that a deletion has ended. After any other, such as a timeout, an earlier
+ * command for the same copy may still be running.
  */
-#define STATUS_OK 0
 #define STATUS_NO_CHUNK 13
 
 /* The first byte of a chunk ID only selects an erasure-coded part. */

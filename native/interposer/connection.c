@@ -4,8 +4,8 @@
  *
  * Nothing is copied. A write sends the messages that may be sent, which are called cleared, or fails with EAGAIN.
  * mfsmaster offers the rest again later. When new output is first offered, it is marked with the current end of the
- * changelog. Without the marks, a busy master would never send anything, because its end is always ahead of the
- * standbys.
+ * changelog, or with an earlier version if it is the reply to a query. Without the marks, a busy master would never
+ * send anything, because its end is always ahead of the standbys.
  */
 #include "interposer.h"
 
@@ -16,7 +16,6 @@
 #define MATOCS_CREATE 110
 #define MATOCS_DUPLICATE 130
 #define MATOCS_DUPTRUNC 170
-#define MATOCL_FUSE_REGISTER 401
 
 /* mfsmaster itself sends a keep-alive after this time, but only if it has no other output for the connection. */
 #define KEEP_ALIVE_INTERVAL (1000 * MILLISECOND)
@@ -63,18 +62,37 @@ void connection_close(struct connection *connection) {
     connection->role = NO_CONNECTION;
 }
 
-/* Marks the output that is offered for the first time. If no mark is free, the last one is moved. */
-static void add_mark(struct connection *connection, int64_t offered, int64_t now) {
+/* Marks the output up to an offset. If no mark is free, the last one is moved. */
+static void add_mark(struct connection *connection, int64_t offered, int64_t version, int64_t now) {
     int count = connection->mark_count;
-    if (offered <= connection->cleared || (count > 0 && offered <= connection->marks[count - 1].offset)) {
-        return;
-    }
-    int64_t version = connection->role == AGENT ? 0 : status->end;
+    version = count > 0 ? later(version, connection->marks[count - 1].version) : version;
     if (count == 0 || (count < MAX_MARKS && connection->marks[count - 1].version != version)) {
         connection->marks[connection->mark_count++].since = now;
     }
     connection->marks[connection->mark_count - 1].offset = offered;
     connection->marks[connection->mark_count - 1].version = version;
+}
+
+static int64_t needed_version(struct connection *connection, const struct iovec *part) {
+    if (connection->role == CLIENT) {
+        return client_scan_output(&connection->client, part);
+    }
+    return connection->role == AGENT ? 0 : status->end;
+}
+
+/* Marks the messages that are offered for the first time, and returns the offset at which the last message ends. */
+static int64_t mark_new_output(
+    struct connection *connection, const struct iovec *parts, int count, const struct clearance *clearance) {
+    const int last = connection->mark_count - 1;
+    const int64_t marked = last < 0 ? connection->cleared : connection->marks[last].offset;
+    int64_t offset = connection->sent;
+    for (int i = 0; i < count; i++) {
+        if ((offset += (int64_t) parts[i].iov_len) > marked) {
+            int64_t version = needed_version(connection, &parts[i]);
+            add_mark(connection, offset, version <= clearance->version ? 0 : version, clearance->now);
+        }
+    }
+    return offset;
 }
 
 static bool is_first_mark_released(const struct connection *connection, const struct clearance *clearance) {
@@ -185,14 +203,9 @@ static bool is_registration_reply(const struct connection *connection, const str
         && ((const uint8_t *) part->iov_base)[HEADER_BYTES] == 0;
 }
 
-/* Sends parts, and returns how many were sent completely, or -1 with errno set if not a single byte was sent. */
-static int send_parts(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
-    ssize_t left = flush_own(connection) ? system_writev(connection->fd, parts, count) : -1;
-    if (left < 0) {
-        return -1;
-    }
+/* Accounts for bytes of mfsmaster's output that were sent, and returns how many parts they complete. */
+static int advance(struct connection *connection, const struct iovec *parts, int count, ssize_t left) {
     connection->sent += left;
-    connection->written_at = now;
     int done = 0;
     for (; done < count && (size_t) left >= parts[done].iov_len; left -= (ssize_t) parts[done++].iov_len) {
         connection->registered = connection->registered || is_registration_reply(connection, &parts[done]);
@@ -200,6 +213,60 @@ static int send_parts(struct connection *connection, const struct iovec *parts, 
     }
     connection->in_message |= left > 0;
     return done;
+}
+
+/* Sends parts, and returns how many were sent completely, or -1 with errno set if not a single byte was sent. */
+static int send_parts(struct connection *connection, const struct iovec *parts, int count, int64_t now) {
+    ssize_t length = flush_own(connection) ? system_writev(connection->fd, parts, count) : -1;
+    if (length < 0) {
+        return -1;
+    }
+    connection->written_at = now;
+    return advance(connection, parts, count, length);
+}
+
+/*
+ * Sends the new reply records and then the parts, with one system call. Must be called between two messages. Sets errno
+ * if no byte of the parts was sent.
+ */
+static void send_after_records(struct connection *connection, const struct iovec *parts, int count) {
+    struct metalogger *standby = &connection->metalogger;
+    struct iovec all[2 + MAX_PARTS];
+    count = count < MAX_PARTS ? count : MAX_PARTS;
+    records_list_unsent(standby, all);
+    memcpy(all + 2, parts, (size_t) count * sizeof *parts);
+    const ssize_t length = flush_own(connection) ? system_writev(connection->fd, all, 2 + count) : -1;
+    if (length < 0) {
+        return;
+    }
+    const size_t unsent = all[0].iov_len + all[1].iov_len, size = sizeof(struct reply_record);
+    const size_t sent = (size_t) length < unsent ? (size_t) length : unsent;
+    standby->next_record += sent / size;
+    if (sent % size != 0) {
+        /* The ring may overwrite this record before the socket has space for its rest. */
+        const uint8_t *record = (const uint8_t *) &ring->records[standby->next_record++ % RING_RECORDS];
+        connection->own_length = size - sent % size;
+        memcpy(connection->own, record + sent % size, connection->own_length);
+    }
+    advance(connection, parts, count, length - (ssize_t) sent);
+    errno = EAGAIN;
+}
+
+/*
+ * Like writev, for a metalogger. A standby gets the new reply records first, so that it has the record of each entry
+ * that it acknowledges. mfsmaster writes to its clients before it writes to its metaloggers (init.h; main.c).
+ */
+ssize_t connection_write_entries(struct connection *connection, const struct iovec *parts, int count) {
+    const int64_t start = connection->sent;
+    changelog_flush(INT64_MAX);
+    int unchanged = count;
+    if (connection->metalogger.wants_records && count > 0) {
+        unchanged = connection->in_message ? 1 : 0;
+    }
+    if ((unchanged == 0 || send_parts(connection, parts, unchanged, 0) == unchanged) && unchanged < count) {
+        send_after_records(connection, parts + unchanged, count - unchanged);
+    }
+    return connection->sent > start || count == 0 ? connection->sent - start : -1;
 }
 
 /* Like send_parts, for a chunkserver. A message that is deferred counts as sent. */
@@ -242,10 +309,6 @@ static bool accepts_keep_alive(const struct connection *connection, const struct
  */
 ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count) {
     const int64_t start = connection->sent;
-    int64_t offered = start;
-    for (int i = 0; i < count; i++) {
-        offered += (int64_t) parts[i].iov_len;
-    }
     if (connection->wait != NO_WAIT) {
         main_loop_catch_up();
     }
@@ -254,7 +317,7 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
         errno = ETIMEDOUT;
         return -1;
     }
-    add_mark(connection, offered, clearance.now);
+    const int64_t offered = mark_new_output(connection, parts, count, &clearance);
     clear_marks(connection, &clearance);
     if (connection->role == CHUNKSERVER && clearance.has_lease) {
         clear_chunk_creations(connection, parts, count);
@@ -266,6 +329,7 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
     if (cleared > 0 && !clearance.has_lease) {
         connection->wait = FOR_AGENT; /* The output was cleared earlier, but could not be sent then. */
     } else if (cleared > 0) {
+        changelog_flush(connection->role == CLIENT ? clearance.version : INT64_MAX);
         done =
             (connection->role == CHUNKSERVER ? send_commands : send_parts)(connection, parts, cleared, clearance.now);
     }

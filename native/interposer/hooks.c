@@ -25,9 +25,17 @@ static void deactivate(void) {
     }
 }
 
+/* The child may save a checkpoint. A standby that starts from it lacks the earlier entries. */
+static void prepare_fork(void) {
+    if (active) {
+        changelog_flush(INT64_MAX);
+        early_opens_reset();
+    }
+}
+
 /* Runs before mfsmaster gives up root's privileges, which it needs to reach the agent's socket. */
 __attribute__((constructor)) static void activate(void) {
-    active = pthread_atfork(NULL, NULL, deactivate) == 0 && agent_connect();
+    active = pthread_atfork(prepare_fork, NULL, deactivate) == 0 && agent_connect();
 }
 
 static struct connection *connection_of(int fd) {
@@ -96,10 +104,10 @@ EXPORTED int close(int fd) {
 
 EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
     struct connection *connection = connection_of(fd);
-    if (connection == NULL || connection->role == METALOGGER || connection->role == PLACEHOLDER) {
+    if (connection == NULL || connection->role == PLACEHOLDER) {
         return system_writev(fd, parts, count);
     }
-    return connection_write(connection, parts, count);
+    return (connection->role == METALOGGER ? connection_write_entries : connection_write)(connection, parts, count);
 }
 
 EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
@@ -107,12 +115,19 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
     struct connection *connection = length > 0 ? connection_of(fd) : NULL;
     if (connection != NULL && connection->role == CHUNKSERVER) {
         chunkserver_scan_input(connection, buffer, (size_t) length);
+    } else if (connection != NULL && connection->role == CLIENT) {
+        client_scan_input(&connection->client, buffer, (size_t) length);
+    } else if (connection != NULL && connection->role == METALOGGER) {
+        records_scan_input(&connection->metalogger, buffer, (size_t) length);
     }
     return length;
 }
 
 /* Outside its main loop, mfsmaster waits only for single descriptors (sockets.c, 3.0.117 to 4.59.2). */
 EXPORTED int poll(struct pollfd *set, nfds_t count, int timeout_millis) {
+    if (active) {
+        changelog_flush(INT64_MAX);
+    }
     if (active && count > 1 && count <= MAX_DESCRIPTORS) {
         return main_loop_poll(set, count, timeout_millis);
     }
@@ -138,8 +153,10 @@ EXPORTED FILE *fopen64(const char *name, const char *mode) {
     return fopen(name, mode);
 }
 
-/* With CHANGELOG_SAVE_MODE = 2, mfsmaster syncs the descriptor of its changelog. */
+/*
+ * With CHANGELOG_SAVE_MODE = 2, mfsmaster syncs the descriptor of its changelog after each entry, and ignores the
+ * result (changelog.c, changelog_mr). The entry is still buffered then, so the library syncs the file instead.
+ */
 EXPORTED int fileno(FILE *stream) {
-    int fd;
-    return changelog_is_stream(stream, &fd) ? fd : fileno_unlocked(stream);
+    return changelog_request_sync(stream) ? -1 : fileno_unlocked(stream);
 }

@@ -3,12 +3,16 @@
  * libmfsha-interposer: controls what mfsmaster sends, from inside its process (LD_PRELOAD). See
  * docs/design/interposer.md.
  *
- * hooks.c        the functions of the C library that are replaced
- * changelog.c    learns the version of each entry that mfsmaster writes
- * agent.c        communicates with the agent, receives the acknowledgements, and computes what may be released
- * connection.c   holds the output of one connection
- * chunkserver.c  defers single messages to a chunkserver until the agent releases them
- * main_loop.c    waits for mfsmaster's descriptors and for the acknowledgements
+ * hooks.c         the functions of the C library that are replaced
+ * changelog.c     receives each entry that mfsmaster writes, and entry.c parses it
+ * agent.c         communicates with the agent, receives the acknowledgements, and computes what may be released
+ * connection.c    holds the output of one connection
+ * client.c        pairs the replies to a client with their requests
+ * dependencies.c  determines the entries for which the reply to a query waits
+ * early_opens.c   determines whether an open for reading waits for its own entry
+ * records.c       records the replies to changes of names, for the next leader
+ * chunkserver.c   defers single messages to a chunkserver until the agent releases them
+ * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
  *
  * The library runs only on mfsmaster's single thread, and all its memory is static. It makes system calls directly,
  * because dlsym would bind it to the version of the build host's C library.
@@ -21,6 +25,7 @@
 #endif
 #include "shared.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -37,14 +42,55 @@
 /* A message of MooseFS starts with its type and the length of its payload, each as a big-endian 32-bit number. */
 #define HEADER_BYTES 8
 
+/* The types of the messages of clients. That of a reply is one higher (MFSCommunication.h, 3.0.117 to 4.59.2). */
+enum {
+    ANTOAN_NOP = 0,
+    CLTOMA_TRASH_RECOVER = 382,
+    CLTOMA_TRASH_REMOVE = 384,
+    CLTOMA_PATH_LOOKUP = 390,
+    CLTOMA_FUSE_REGISTER = 400,
+    MATOCL_FUSE_REGISTER = 401,
+    CLTOMA_FUSE_ACCESS = 404,
+    CLTOMA_FUSE_LOOKUP = 406,
+    CLTOMA_FUSE_GETATTR = 408,
+    CLTOMA_FUSE_READLINK = 412,
+    CLTOMA_FUSE_SYMLINK = 414,
+    CLTOMA_FUSE_MKNOD = 416,
+    CLTOMA_FUSE_MKDIR = 418,
+    CLTOMA_FUSE_UNLINK = 420,
+    CLTOMA_FUSE_RMDIR = 422,
+    CLTOMA_FUSE_RENAME = 424,
+    CLTOMA_FUSE_LINK = 426,
+    CLTOMA_FUSE_READDIR = 428,
+    CLTOMA_FUSE_OPEN = 430,
+    CLTOMA_FUSE_READ_CHUNK = 432,
+    CLTOMA_FUSE_APPEND_SLICE = 438,
+    CLTOMA_FUSE_UNDEL = 458,
+    CLTOMA_FUSE_PURGE = 460,
+    CLTOMA_FUSE_SNAPSHOT = 468,
+    CLTOMA_FUSE_GETXATTR = 478,
+    CLTOMA_FUSE_CREATE = 482,
+    CLTOMA_FUSE_GETFACL = 488,
+    MATOCL_FUSE_TIME_SYNC = 705,
+};
+
+#define STATUS_OK 0
+#define STATUS_REPLY_BYTES 5 /* id:32 status:8 */
+#define ATTRIBUTE_BYTES 36
+
+/* mfsmaster passes at most this many messages to one write (matomlserv.c, matomlserv_write). */
+#define MAX_PARTS 100
+
 #define MAX_MARKS 4
 #define DELETION_BYTES 20
-#define MAX_OWN_BYTES DELETION_BYTES
+#define MAX_OWN_BYTES sizeof(struct reply_record)
 
 /* Above the default of CHUNKS_HARD_DEL_LIMIT, which is 25. Further deletions block their connection for a moment. */
 #define MAX_DELETIONS 32
 
 #define MILLISECOND INT64_C(1000000)
+
+#define LENGTH_OF(array) (sizeof(array) / sizeof *(array))
 
 /* For values that the agent only observes, and that need no ordering. */
 #define REPORT(field, value) __atomic_store_n(&(field), (value), __ATOMIC_RELAXED)
@@ -78,6 +124,74 @@ struct chunkserver {
     struct deletion deletions[MAX_DELETIONS];
 };
 
+/* The start of a registration, up to the client's version. No more is stored of any request. */
+#define MAX_REQUEST_BYTES (HEADER_BYTES + 73)
+
+/* The number of unanswered requests of one client that are followed. A mount has ten threads for the kernel. */
+#define MAX_THREADS 64
+
+#define UNKNOWN_FLAGS 0xff
+
+struct request {
+    int64_t since;  /* the end of the changelog when mfsmaster read it */
+    uint32_t inode; /* the first field after the message ID; for an append, its source */
+    uint16_t type;  /* 0 if there is no request */
+    uint8_t flags;
+};
+
+/* The payload starts with the message ID. */
+struct reply {
+    uint32_t type;
+    const uint8_t *payload;
+    size_t length;
+};
+
+/* A thread of a mount. All its requests have the same message ID (mastercomm.c, fs_get_my_threc). */
+struct thread {
+    uint32_t id;
+    int64_t recorded;       /* the entry of its last reply, if that was recorded; otherwise 0 */
+    struct request request; /* the request whose reply mfsmaster has not offered yet */
+};
+
+/* Used by client.c. */
+struct client {
+    enum { UNREGISTERED, REGISTERING, REGISTERED, OPAQUE } phase;
+    uint32_t session; /* valid while REGISTERED */
+    uint8_t register_code;
+
+    /* The client is libmfsio, which can repeat its own last change, so that a record would give a false success. */
+    bool lacks_kernel;
+
+    /* The request that is being read. */
+    uint8_t flags;
+    uint8_t input[MAX_REQUEST_BYTES];
+    uint64_t received;
+
+    struct thread threads[MAX_THREADS];
+};
+
+/* Used by records.c. */
+struct metalogger {
+    size_t received;
+    bool differs;
+    bool wants_records; /* whether it is a standby of mfsha */
+    uint64_t next_record;
+};
+
+#define MAX_FIELDS 16
+#define NO_NUMBER UINT64_MAX
+
+/* A parsed changelog entry. */
+struct entry {
+    int64_t version;
+    const char *text; /* from the timestamp to the result */
+    size_t length;
+    uint64_t seconds;
+    char operation[24];
+    size_t field_count;          /* at least 2 */
+    uint64_t fields[MAX_FIELDS]; /* the arguments, and then the result; NO_NUMBER for a name or a missing result */
+};
+
 /* A connection that mfsmaster has accepted. Offsets count the bytes of mfsmaster's output since then. */
 struct connection {
     enum role role;
@@ -104,7 +218,11 @@ struct connection {
     struct mark marks[MAX_MARKS];
 
     int64_t peer; /* the IPv4 address, followed by 16 bits for the port */
-    struct chunkserver chunkserver;
+    union {
+        struct client client; /* first, because an initializer clears only the first member, and this is the largest */
+        struct chunkserver chunkserver;
+        struct metalogger metalogger;
+    };
 };
 
 /* The conditions for sending, at one moment. */
@@ -117,6 +235,7 @@ struct clearance {
 /* agent.c. Until the agent's pages have arrived, these point to zeroed substitutes, which release nothing. */
 extern const struct control *control;
 extern struct status *status;
+extern struct ring *ring;
 
 /* The number of descriptors that agent_list_descriptors may add. */
 #define AGENT_DESCRIPTORS (1 + MAX_STANDBYS)
@@ -131,13 +250,41 @@ void agent_flush_events(void);
 
 /* changelog.c */
 FILE *changelog_open(const char *name);
-bool changelog_is_stream(const FILE *stream, int *fd);
+bool changelog_request_sync(const FILE *stream);
+void changelog_flush(int64_t version);
+
+/* entry.c */
+bool entry_parse(const char *line, size_t length, struct entry *entry);
+
+/* client.c */
+void client_scan_input(struct client *client, const uint8_t *bytes, size_t length);
+int64_t client_scan_output(struct client *client, const struct iovec *part);
+
+/* dependencies.c */
+void dependencies_add_entry(const struct entry *entry);
+void dependencies_add_barrier(void);
+bool dependencies_is_query(uint32_t type);
+uint64_t dependencies_flags_distance(uint32_t type);
+int64_t dependencies_of_reply(const struct request *request, struct reply reply);
+
+/* early_opens.c */
+int64_t early_opens_add_entry(const struct entry *entry);
+void early_opens_reset(void);
+
+/* records.c */
+bool records_is_change(uint32_t type);
+void records_add_entry(const struct entry *entry);
+int64_t records_add_reply(uint32_t session, const struct request *request, struct reply reply);
+void records_add_receipt(uint32_t session, int64_t version);
+void records_scan_input(struct metalogger *metalogger, const uint8_t *bytes, size_t length);
+void records_list_unsent(struct metalogger *metalogger, struct iovec parts[2]);
 
 /* connection.c */
 struct connection *connection_find(int fd);
 bool connection_open(int fd);
 void connection_close(struct connection *connection);
 ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count);
+ssize_t connection_write_entries(struct connection *connection, const struct iovec *parts, int count);
 bool connection_can_resume(const struct connection *connection, const struct clearance *clearance);
 void connection_send_own(struct connection *connection, const struct clearance *clearance);
 
@@ -152,6 +299,14 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);
 void main_loop_catch_up(void);
 void main_loop_unpark(struct connection *connection);
+
+static inline int64_t later(int64_t version, int64_t other) {
+    return version > other ? version : other;
+}
+
+static inline uint64_t entry_result(const struct entry *entry) {
+    return entry->fields[entry->field_count - 1];
+}
 
 static inline int system_close(int fd) {
     return (int) syscall(SYS_close, (long) fd);

@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_3"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_4"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -45,6 +45,8 @@ struct control {
 
     int64_t backdated_seconds; /* mfsmaster's start time is set back by this much */
 
+    int64_t early_opens; /* not 0 if a takeover by any candidate presumes the opens that early_opens.c lets pass */
+
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
     int64_t chunkserver_port; /* connections to any port but these two are those of clients */
@@ -60,6 +62,31 @@ struct status {
     int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
+};
+
+#define REPLY_RECORD 0x6d667231 /* "mfr1", far from MooseFS's types of messages */
+#define MAX_RECORDED_REPLY 52
+
+/* A message to a standby, in the framing of MooseFS. All numbers are big-endian. ReplyRecord.java describes it. */
+struct reply_record {
+    uint32_t type, length;
+    uint64_t version;
+    uint32_t session, checksum;
+    uint16_t reply_type, reply_length;
+    uint8_t reply[MAX_RECORDED_REPLY];
+};
+
+#define RING_RECORDS 4096
+
+/* The last reply records, each at the remainder of its number. Written by the interposer. */
+struct ring {
+    uint64_t count;
+    struct reply_record records[RING_RECORDS];
+};
+
+struct status_page {
+    struct status status;
+    struct ring ring;
 };
 
 /*

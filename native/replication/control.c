@@ -26,7 +26,8 @@ struct link {
     int listener, channel;
     int page_fds[2];
     struct control *control;
-    const struct status *status;
+    const struct status *status; /* the start of a status_page */
+    uint64_t next_record;
 };
 
 int64_t control_size(void) {
@@ -69,7 +70,7 @@ int control_close(struct link *link) {
         munmap(link->control, sizeof *link->control);
     }
     if (link->status != NULL) {
-        munmap((void *) link->status, sizeof *link->status);
+        munmap((void *) link->status, sizeof(struct status_page));
     }
     close_if_open(&link->listener);
     close_if_open(&link->channel);
@@ -97,7 +98,8 @@ int control_open(
     struct link *link, const char *directory, const char *name, int metaloggers, int chunkservers, int agent) {
     *link = (struct link) {.listener = -1, .channel = -1, .page_fds = {-1, -1}};
     link->control = create_page(&link->page_fds[0], sizeof *link->control, PROT_READ | PROT_WRITE, F_SEAL_FUTURE_WRITE);
-    link->status = link->control == NULL ? NULL : create_page(&link->page_fds[1], sizeof *link->status, PROT_READ, 0);
+    link->status =
+        link->control == NULL ? NULL : create_page(&link->page_fds[1], sizeof(struct status_page), PROT_READ, 0);
     if (link->status == NULL || !listen_at(link, directory, name)) {
         control_close(link);
         return -1;
@@ -189,6 +191,33 @@ int control_release_deletions(struct link *link, int64_t serial) {
 int control_backdate_start(struct link *link, int64_t seconds) {
     STORE(link->control->backdated_seconds, seconds);
     return 0;
+}
+
+int control_allow_early_opens(struct link *link, int64_t allowed) {
+    STORE(link->control->early_opens, allowed);
+    return 0;
+}
+
+int64_t control_records_size(void) {
+    return RING_RECORDS * sizeof(struct reply_record);
+}
+
+/*
+ * Copies the reply records that no earlier call has returned into a block of control_records_size() bytes, and returns
+ * their length in bytes. It omits those that the interposer may have overwritten. The count may be any number.
+ */
+int64_t control_take_records(struct link *link, struct reply_record *copies) {
+    const struct ring *source = &((const struct status_page *) link->status)->ring;
+    const uint64_t end = LOAD(source->count);
+    uint64_t next = end - link->next_record < RING_RECORDS ? link->next_record : end - (RING_RECORDS - 1);
+    size_t count = 0;
+    for (; next != end; next++) {
+        copies[count] = source->records[next % RING_RECORDS];
+        __atomic_thread_fence(__ATOMIC_ACQUIRE);
+        count += LOAD(source->count) - next < RING_RECORDS;
+    }
+    link->next_record = end;
+    return (int64_t) (count * sizeof *copies);
 }
 
 int control_start_turn(struct link *link, int64_t end) {

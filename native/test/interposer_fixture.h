@@ -26,7 +26,6 @@ static int read_test_clock(clockid_t clock __attribute__((unused)), struct times
 #include <netinet/tcp.h>
 
 #define TIMEOUT_MILLIS 60000
-#define MAX_PARTS 100 /* matoclserv.c, matoclserv_write */
 #define MAX_PEERS 4
 #define MAX_MESSAGES 2048
 #define STREAM_BYTES (1 << 21)
@@ -59,7 +58,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
         errno = EAGAIN;
         return -1;
     }
-    struct iovec limited[MAX_PARTS];
+    struct iovec limited[2 + MAX_PARTS];
     size_t space = peer->space;
     for (int i = 0; i < count; space -= limited[i++].iov_len) {
         limited[i] = (struct iovec) {parts[i].iov_base, parts[i].iov_len < space ? parts[i].iov_len : space};
@@ -73,7 +72,12 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/agent.c"
 #include "../interposer/changelog.c"
 #include "../interposer/chunkserver.c"
+#include "../interposer/client.c"
+#include "../interposer/dependencies.c"
+#include "../interposer/early_opens.c"
+#include "../interposer/entry.c"
 #include "../interposer/main_loop.c"
+#include "../interposer/records.c"
 #define system_writev limited_writev
 #define send(fd, bytes, length, flags) limited_writev(fd, &(struct iovec) {bytes, length}, 1)
 #include "../interposer/connection.c"
@@ -193,14 +197,14 @@ static void subscribe_standby(int standby) {
     deliver_agent_messages();
 }
 
-static void send_signed_ack(int standby, int64_t version, const uint64_t key[2]) {
+static inline void send_signed_ack(int standby, int64_t version, const uint64_t key[2]) {
     struct ack ack = {htobe64((uint64_t) version), htobe64(siphash24(key, (uint64_t) version))};
     CHECK(send(standby_sockets[standby], &ack, sizeof ack, 0) == sizeof ack);
     await_input(standbys[standby].socket);
 }
 
 /* Writes an entry, and returns the version that a standby must acknowledge for it. */
-static int64_t log_entry(void) {
+static inline int64_t log_entry(void) {
     CHECK(fprintf(entries, "%ld: 1|NOP()\n", next_version++) > 0 && fflush(entries) == 0);
     return next_version;
 }
@@ -283,7 +287,7 @@ static size_t encode_message(uint8_t *bytes, const char *name, uint64_t chunk, u
 }
 
 /* Appends a message to mfsmaster's output, without writing it. */
-static void enqueue(struct peer *peer, const char *name, uint64_t chunk, uint32_t version, uint64_t original) {
+static inline void enqueue(struct peer *peer, const char *name, uint64_t chunk, uint32_t version, uint64_t original) {
     size_t end = output_end(peer);
     CHECK(peer->message_count < MAX_MESSAGES && end < STREAM_BYTES / 2);
     end += encode_message(outputs[peer - peers] + end, name, chunk, version, original);

@@ -709,8 +709,8 @@ static void changelog_is_appended_synced_and_rotated(void) {
         CHECK(i < 2 || rename("changelog.0.mfs", "changelog.1.mfs") == 0);
         entries = fopen("changelog.0.mfs", "a");
         int64_t version = log_entry();
-        int fd = fileno(entries);
-        CHECK(agent.status->end == version && fsync(fd) == 0 && fclose(entries) == 0 && fcntl(fd, F_GETFD) < 0);
+        CHECK(agent.status->end == version && fileno(entries) == -1 && changelog.needs_sync);
+        CHECK(fclose(entries) == 0 && !changelog.needs_sync && fcntl(changelog.fd, F_GETFD) < 0);
     }
     CHECK(file_has("changelog.1.mfs", "100: 1|NOP()\n101: 1|NOP()\n") && file_has("changelog.0.mfs", "102: 1|NOP()\n"));
 }
@@ -719,12 +719,14 @@ static void entries_count_even_if_they_cannot_be_stored(void) {
     CHECK(fclose(entries) == 0 && mkdir("changelog.0.mfs", 0700) == 0);
     entries = fopen("changelog.0.mfs", "a");
     int64_t version = log_entry();
+    turn();
     CHECK(agent.status->end == version && rmdir("changelog.0.mfs") == 0);
     CHECK(signal(SIGXFSZ, SIG_IGN) != SIG_ERR && setrlimit(RLIMIT_FSIZE, &(struct rlimit) {16, 16}) == 0);
     for (int i = 0; i < 3; i++) {
         version = log_entry();
         CHECK(agent.status->end == version);
     }
+    turn();
     CHECK(file_has("changelog.0.mfs", "101: 1|NOP()\n102"));
 }
 

@@ -1,8 +1,15 @@
 /* Fuzzes the interposer's changelog scanner. Its result must not depend on how the text is split into writes. */
 #include "../interposer/changelog.c"
+#include "../interposer/dependencies.c"
+#include "../interposer/early_opens.c"
+#include "../interposer/entry.c"
+#include "../interposer/records.c"
 #include "check.h"
 
-struct status *status; /* Defined in agent.c, and not used by the scanner. */
+/* Defined in agent.c, and not used by the scanner. */
+const struct control *control;
+struct status *status;
+struct ring *ring;
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     struct scanner whole = {0}, pieces = {0};

@@ -12,6 +12,8 @@ import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.SynchronousStandbys;
@@ -93,6 +95,22 @@ public final class HealthTable {
         return degradationsOf(standby).stream()
                 .filter(found -> found.cause() != ProblemId.CONFIG_WARNING || !leaderWarns)
                 .toList();
+    }
+
+    /**
+     * Returns whether a takeover by any candidate would presume the opens that the interposer lets pass early. This
+     * uses each candidate's latest reports, even if it is now unreachable.
+     */
+    public synchronized boolean allCandidatesPresumeOpens(ClusterConfig cluster) {
+        for (Node candidate : cluster.candidates()) {
+            Received latest = reports.get(candidate.name());
+            if (latest != null
+                    && latest.report().degradations().stream()
+                            .anyMatch(found -> found.cause() == ProblemId.STANDBY_TRACKING_INCOMPLETE)) {
+                return false;
+            }
+        }
+        return !voters.mayHaveOlderCandidate(cluster);
     }
 
     /** Returns the {@link HealthReport#finalPosition} in a node's latest report, even if it is now unreachable. */

@@ -9,18 +9,21 @@ import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ReplicaDirStore;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 
 /**
  * The resources of this host that both roles of a candidate use.
  *
  * @param connections the known client connections of the leader
+ * @param replyRecords the replies of the current and earlier leaders to the last changes of names
  */
 public record CandidateHost(
         ReplicaDirStore store,
         MasterLauncher launcher,
         VirtualIp virtualIp,
         KnownConnections connections,
-        UnmanagedMaster unmanagedMaster) {
+        UnmanagedMaster unmanagedMaster,
+        ReplyRecords replyRecords) {
     /**
      * Cleans up after the previous agent process, and installs the firewall rules. If only that agent has died, its
      * guard may still run for a moment. If both have died, the virtual IP may still be on the interface.
@@ -42,6 +45,6 @@ public record CandidateHost(
                 VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
         virtualIp.allowMetaloggers(config.metadataReaders());
         virtualIp.restrictLocalUsers(store.masterUid());
-        return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster);
+        return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster, new ReplyRecords());
     }
 }

@@ -65,6 +65,7 @@ import org.mfsha.core.replica.Step;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.wire.DownloadLimit;
 
 /**
@@ -93,6 +94,7 @@ public final class ReplicaController
     private final MasterLauncher launcher;
     private final VirtualIp virtualIp;
     private final UnmanagedMaster unmanagedMaster;
+    private final ReplyRecords replyRecords;
     private final Cluster cluster;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
@@ -108,7 +110,8 @@ public final class ReplicaController
     public ReplicaController(
             Config config, CandidateHost host, Cluster cluster, Supplier<List<Condition>> hostConditions)
             throws IOException {
-        var logFetchClient = new LogFetchClient(cluster.network()::request);
+        var logFetchClient = new LogFetchClient(cluster.network()::request, host.replyRecords());
+        this.replyRecords = host.replyRecords();
         this.epochUndo = new EpochUndo(host.store());
         this.config = config;
         this.store = host.store();
@@ -346,7 +349,7 @@ public final class ReplicaController
         } else if (request.equals(ReservationTransfer.REQUEST)) {
             leaderController.reservations().handle(body, response);
         } else {
-            new LogFetchHandler(() -> lifecycle.state().availableLog()).handle(body, response);
+            new LogFetchHandler(() -> lifecycle.state().availableLog(), replyRecords).handle(body, response);
         }
     }
 

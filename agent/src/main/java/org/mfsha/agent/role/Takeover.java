@@ -226,6 +226,7 @@ public final class Takeover {
         boolean listening = false;
         try {
             configure(standby, request, adoption, settings);
+            standby.useReplyRecords(host.replyRecords());
 
             // Only a standby can be given the entries that undo a chunk operation whose command was lost.
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));

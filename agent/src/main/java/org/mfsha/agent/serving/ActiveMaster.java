@@ -154,7 +154,9 @@ public final class ActiveMaster implements AutoCloseable {
         var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
         Workers.startOptional("wake-chunkservers", Workers.Priority.INHERITED, () -> wakeup.runUntil(closed));
         if (master().interposer().problem().isEmpty()) {
-            Workers.start("sync-replication", new StandbyWatch(sync, cluster, this::epoch, closed)::run);
+            Workers.start(
+                    "sync-replication",
+                    new StandbyWatch(sync, master().interposer(), cluster, this::epoch, closed)::run);
         }
         recovery.watchHeldReplies(sync::heldSinceNanos);
         Workers.startPeriodic("lost-replies", LostReplies.INTERVAL, closed, this::reportLostReplies);

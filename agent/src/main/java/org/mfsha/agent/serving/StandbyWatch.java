@@ -17,6 +17,7 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.AckKey;
+import org.mfsha.linux.net.Interposer;
 
 /**
  * Drives {@link SyncReplication}: checks the standbys periodically, passes its proposals to the core, and keeps a
@@ -28,6 +29,7 @@ final class StandbyWatch {
     private static final long RETRY_MILLIS = 100;
 
     private final SyncReplication sync;
+    private final Interposer interposer;
     private final Cluster cluster;
     private final LongSupplier epoch;
     private final CountDownLatch closed;
@@ -37,8 +39,10 @@ final class StandbyWatch {
      * @param epoch supplies the current epoch
      * @param closed released when this node stops serving
      */
-    StandbyWatch(SyncReplication sync, Cluster cluster, LongSupplier epoch, CountDownLatch closed) {
+    StandbyWatch(
+            SyncReplication sync, Interposer interposer, Cluster cluster, LongSupplier epoch, CountDownLatch closed) {
         this.sync = sync;
+        this.interposer = interposer;
         this.cluster = cluster;
         this.epoch = epoch;
         this.closed = closed;
@@ -47,6 +51,8 @@ final class StandbyWatch {
     /** Runs until this node stops serving. */
     void run() throws InterruptedException {
         while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+            interposer.allowEarlyOpens(
+                    cluster.health().allCandidatesPresumeOpens(cluster.members().cluster()));
             Set<NodeId> candidates = otherCandidates();
             Set<NodeId> hot = candidates.stream()
                     .filter(node -> cluster.peers()

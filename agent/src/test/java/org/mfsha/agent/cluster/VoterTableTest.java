@@ -3,8 +3,12 @@ package org.mfsha.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
+import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
@@ -44,6 +48,20 @@ final class VoterTableTest {
 
         table.accept("m3", new VoterReport(true, false, 1));
         assertThat(table.hasOlderCandidate(cluster)).isTrue();
+    }
+
+    @Test
+    void olderCandidateAndIncompleteStandbyPresumeNoOpens() {
+        var health = new HealthTable();
+        health.voters().accept("m2", new VoterReport(true, false, 1));
+        assertThat(health.allCandidatesPresumeOpens(cluster)).isFalse();
+
+        health.voters().accept("m2", new VoterReport(true, false));
+        assertThat(health.allCandidatesPresumeOpens(cluster)).isTrue();
+
+        var incomplete = new Degradation("m3", ProblemId.STANDBY_TRACKING_INCOMPLETE, "too many open files");
+        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(incomplete), "", Optional.empty()));
+        assertThat(health.allCandidatesPresumeOpens(cluster)).isFalse();
     }
 
     @Test

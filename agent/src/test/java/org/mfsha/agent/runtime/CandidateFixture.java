@@ -79,6 +79,7 @@ import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -171,7 +172,10 @@ final class CandidateFixture implements AutoCloseable {
         this.cluster = cluster(config);
         var unmanaged = new UnmanagedMaster(config);
         this.replica = new ReplicaController(
-                config, new CandidateHost(store, launcher, virtualIp, knownConnections, unmanaged), cluster, List::of);
+                config,
+                new CandidateHost(store, launcher, virtualIp, knownConnections, unmanaged, new ReplyRecords()),
+                cluster,
+                List::of);
         this.runner = new ActionRunner(
                 _ -> {},
                 (_, message) -> sent.add(message),

@@ -17,21 +17,25 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeFunction;
 
-/** Tests that a request whose reply was lost with the leader does no silent damage when the mount resends it. */
+/**
+ * Tests that a request whose reply was lost with the leader does no silent damage when the mount resends it. These
+ * requests are ambiguous even with a reply record. With {@code SYNCHRONOUS = off}, the proxy has only the changelog.
+ */
 @Tag("long")
-class ResentRequestsLabTest extends TwoMountsTests {
+class ResentRequestsLabTest extends LostReplyTests {
     private static final NativeFunction RENAMEAT2 =
             NativeFunction.bind("renameat2", INT, INT, POINTER, INT, POINTER, INT);
     private static final int AT_FDCWD = -100;
@@ -46,9 +50,11 @@ class ResentRequestsLabTest extends TwoMountsTests {
     private static final int JOBS = 8;
     private static final int HOST_LOSSES = 20;
 
-    @Test
-    void exchangeWhoseReplyWasLostFailsAndIsNotUndone() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "off"})
+    void exchangeWhoseReplyWasLostFailsAndIsNotUndone(String synchronous) throws Exception {
         assumeExchange();
+        useMode(synchronous);
         Path pair = createPair(first);
         awaitLongChangelog();
 
@@ -60,11 +66,13 @@ class ResentRequestsLabTest extends TwoMountsTests {
         assertHistoryNames("exchange in inode " + Files.getAttribute(pair, "unix:ino"));
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "off"})
     @Tag("moosefs")
-    void appendOfChunksWhoseReplyWasLostFailsAndIsNotRepeated() throws Exception {
+    void appendOfChunksWhoseReplyWasLostFailsAndIsNotRepeated(String synchronous) throws Exception {
+        useMode(synchronous);
         Path source = Files.writeString(first.resolve("source"), "data");
-        Path target = Files.createFile(first.resolve("target"));
+        Path target = Files.createFile(first.resolve("target-" + synchronous));
         awaitLongChangelog();
 
         // Not through Cluster.on, which would block all other commands of the lab.
@@ -77,14 +85,16 @@ class ResentRequestsLabTest extends TwoMountsTests {
         loseLeader();
 
         assertThat(result(tool)).isNotZero();
-        assertThat(second.resolve("target")).hasSize(4).hasContent("data");
+        assertThat(second.resolve(target.getFileName())).hasSize(4).hasContent("data");
         assertHistoryNames("mfsappendchunks to inode " + Files.getAttribute(target, "unix:ino"));
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "off"})
     @Tag("moosefs")
-    void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount() throws Exception {
-        Path lock = Files.createFile(first.resolve("lock, 100%"));
+    void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount(String synchronous) throws Exception {
+        useMode(synchronous);
+        Path lock = Files.createFile(first.resolve("lock, 100% " + synchronous));
         Future<Boolean> removed = loseReply(UNLINK_REPLY, "|UNLINK(", () -> Files.deleteIfExists(lock));
         Path next = Files.createFile(second.resolve(lock.getFileName()));
         // The kernel revalidates a name without the directory's lock, so this lookup can precede the resent unlink.
@@ -97,7 +107,7 @@ class ResentRequestsLabTest extends TwoMountsTests {
         assertHistoryNames("removal in inode 1");
     }
 
-    /** As with plain MooseFS, a rename that was executed just before the crash can fail. */
+    /** Each rename has another target, so its reply record is ambiguous only if the file exists again. */
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void hostLossesRarelyFailTheRenameOfAFileFromAnotherMount() throws Exception {
@@ -315,37 +325,11 @@ class ResentRequestsLabTest extends TwoMountsTests {
         awaitSteadyState();
         awaitReplication();
         long before = countEntries(entry);
-        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                + " add rule ip fault in tcp sport 9421 @ih,0,32 " + replyType + " drop";
-        assertThat(cluster.on("client1", "nft", rules).exit()).isZero();
+        dropReplies(replyType);
         Future<T> task = inBackground(call);
         Await.until("the standby to receive " + entry, Cluster.TIMEOUT, () -> countEntries(entry) > before);
         assertThat(task).isNotDone();
         return task;
-    }
-
-    private Object loseLeader() throws Exception {
-        cluster.lab().powerOff(leader);
-        cluster.on("client1", "nft", "delete", "table", "ip", "fault");
-        return cluster.awaitLeaderAbove(epoch);
-    }
-
-    private void awaitSteadyState() throws Exception {
-        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
-        awaitRecovery();
-        Await.until(
-                "the standby to record the end of the recovery",
-                Cluster.TIMEOUT,
-                () -> cluster.mfsha(standby, "history", "--verbose")
-                        .output()
-                        .matches("(?s).*epoch " + epoch + ", .*recovery completed.*"));
-    }
-
-    private void awaitRecovery() throws Exception {
-        Await.until(
-                "the end of the recovery",
-                Cluster.TIMEOUT,
-                () -> !cluster.recovery().active());
     }
 
     private void assertHistoryNames(String request) throws Exception {
@@ -353,15 +337,5 @@ class ResentRequestsLabTest extends TwoMountsTests {
                 "the history to name the " + request,
                 Cluster.TIMEOUT,
                 () -> cluster.mfsha(standby, "history").output().contains("taken effect: " + request + " by session"));
-    }
-
-    private static <T> Future<T> inBackground(Callable<T> call) {
-        var task = new FutureTask<>(call);
-        Thread.ofPlatform().daemon().start(task);
-        return task;
-    }
-
-    private static <T> T result(Future<T> task) throws Exception {
-        return task.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 }

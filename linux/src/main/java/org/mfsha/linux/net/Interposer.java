@@ -8,6 +8,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_3";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_4";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -56,6 +57,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_release_deletions", INT, POINTER, LONG);
     private static final NativeFunction BACKDATE_START =
             SynchronousLibrary.bind("control_backdate_start", INT, POINTER, LONG);
+    private static final NativeFunction ALLOW_EARLY_OPENS =
+            SynchronousLibrary.bind("control_allow_early_opens", INT, POINTER, LONG);
+    private static final NativeFunction RECORDS_SIZE = SynchronousLibrary.bind("control_records_size", LONG);
+    private static final NativeFunction TAKE_RECORDS =
+            SynchronousLibrary.bind("control_take_records", LONG, POINTER, POINTER);
     private static final NativeFunction START_TURN = SynchronousLibrary.bind("control_start_turn", INT, POINTER, LONG);
     private static final NativeFunction EVENT_SOURCE = SynchronousLibrary.bind("control_event_source", INT, POINTER);
     private static final NativeFunction RECEIVE = SynchronousLibrary.bind("control_receive", INT, POINTER, POINTER);
@@ -81,6 +87,10 @@ public final class Interposer implements ReplyControl, AutoCloseable {
 
     @GuardedBy("this")
     private long leaseUntilNanos;
+
+    /** The reply records that {@link #close} has saved. */
+    @GuardedBy("this")
+    private byte[] lastRecords = new byte[0];
 
     private Interposer(Optional<Path> socket, Optional<String> problem) {
         this.socket = socket;
@@ -240,6 +250,30 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         callIfOpen(BACKDATE_START, link, time.toSeconds());
     }
 
+    /**
+     * Sets whether an open for reading may be answered before a standby has its entry. It may not at first. Every node
+     * that can take over must presume such opens ({@code native/interposer/early_opens.c}).
+     */
+    public void allowEarlyOpens(boolean allowed) {
+        callIfOpen(ALLOW_EARLY_OPENS, link, allowed ? 1L : 0L);
+    }
+
+    /**
+     * Returns the encoded reply records that no earlier call has returned, as far as the library still has them. This
+     * also works after {@link #close}. They come from mfsmaster's process, and may have any content.
+     */
+    public synchronized byte[] takeReplyRecords() {
+        if (!isOpen) {
+            byte[] saved = lastRecords;
+            lastRecords = new byte[0];
+            return saved;
+        }
+        try (Arena callArena = Arena.ofConfined()) {
+            MemorySegment copies = callArena.allocate(RECORDS_SIZE.callUnchecked(), Long.BYTES);
+            return copies.asSlice(0, TAKE_RECORDS.callUnchecked(link, copies)).toArray(ValueLayout.JAVA_BYTE);
+        }
+    }
+
     private synchronized long[] read(NativeFunction function, MemorySegment result) {
         callIfOpen(function, link, result);
         return result.toArray(LONG);
@@ -252,6 +286,8 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** Ends the lease for ever, and releases the shared memory. Does no disk I/O, and may leave the socket's file. */
     @Override
     public synchronized void close() {
+        shortenLease(0);
+        lastRecords = takeReplyRecords();
         callIfOpen(CLOSE, link);
         isOpen = false;
     }

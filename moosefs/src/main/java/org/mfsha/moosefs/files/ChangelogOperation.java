@@ -48,7 +48,7 @@ public enum ChangelogOperation {
     PATADD(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     PATDEL(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     POSIXLOCK(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.POSIX_LOCK, OnSizes.NONE),
-    PURGE(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
+    PURGE(OnChunks.NONE, OnFiles.PURGE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     QUOTA(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.SET_QUOTA),
     RELEASE(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.CLOSE, OnSizes.NONE),
     RENUMERATEEDGES(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
@@ -80,7 +80,7 @@ public enum ChangelogOperation {
     SNAPSHOT(OnChunks.SHARE, OnFiles.SNAPSHOT, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     SYMLINK(OnChunks.NONE, OnFiles.SYMLINK, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     TRASH_RECOVER(OnChunks.NONE, OnFiles.RESTORE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
-    TRASH_REMOVE(OnChunks.NONE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
+    TRASH_REMOVE(OnChunks.NONE, OnFiles.PURGE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     TRUNC(OnChunks.TRUNCATE, OnFiles.NONE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     UNDEL(OnChunks.NONE, OnFiles.RESTORE, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
     UNLINK(OnChunks.NONE, OnFiles.UNLINK, OnSessions.NONE, OnOpenFiles.NONE, OnSizes.NONE),
@@ -146,8 +146,10 @@ public enum ChangelogOperation {
         SNAPSHOT,
         /** {@code (target,source,...)} extends a file each time that it is executed. */
         APPEND,
-        /** Links a file from the trash, and may create the directories of its path without listing them. */
+        /** {@code (inode,...)} links a file from the trash, and may create unlisted directories for its path. */
         RESTORE,
+        /** {@code (inode)} removes a file from the trash. Its number stays allocated. */
+        PURGE,
         /** {@code (delay):freed count,kept count,checksum} frees the numbers of deleted inodes. */
         FREE_INODES
     }

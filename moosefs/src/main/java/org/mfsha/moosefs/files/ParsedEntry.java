@@ -71,6 +71,11 @@ public final class ParsedEntry {
         return entry.version();
     }
 
+    /** Returns the entry as it was before parsing. */
+    public ChangelogEntry unparsed() {
+        return entry;
+    }
+
     /** Returns the time at which the master logged the entry, in seconds since 1970 (32 bits). */
     public long timestampSeconds() {
         return timestampSeconds;

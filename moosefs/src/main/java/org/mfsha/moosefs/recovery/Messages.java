@@ -23,6 +23,7 @@ final class Messages {
     static final int WRITE_CHUNK_END = 436;
     static final int APPEND_SLICE = 438;
     static final int CHECK = 440;
+    static final int TRASH_LOOKUP = 452; // GETDETACHEDATTR
     static final int TRUNCATE = 464;
     static final int REPAIR = 466;
     static final int SNAPSHOT = 468;

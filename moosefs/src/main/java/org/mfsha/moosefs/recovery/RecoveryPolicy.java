@@ -23,9 +23,9 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link UndoneWrites} the requests that
- * fail. Everything else passes unchanged. A delayed request never delays another one. Each request gets exactly one
- * reply, and is repeated only after the master has refused it, or if it changes nothing.
+ * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link UndoneWrites} the requests that the proxy
+ * answers itself. Everything else passes unchanged. A delayed request never delays another one. Each request gets
+ * exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
  * {@link #TIMEOUT} and {@link Client#FORCED_HANDOVER}.
@@ -183,10 +183,10 @@ public final class RecoveryPolicy {
                 client.endpoint.toMaster(packet);
             }
         } else if (!client.isHandedOver()) {
-            Optional<Packet> refusal =
-                    resent.refusal(client, packet, now).or(() -> undone.refusal(client.session(), packet));
-            if (refusal.isPresent()) {
-                client.endpoint.toClient(refusal.get());
+            Optional<Packet> answer =
+                    resent.answer(client, packet, now).or(() -> undone.refusal(client.session(), packet));
+            if (answer.isPresent()) {
+                client.endpoint.toClient(answer.get());
                 return;
             }
             Request request = interpret(client, packet, now);
@@ -363,14 +363,14 @@ public final class RecoveryPolicy {
     }
 
     private boolean isAwaited(long session) {
-        return inherited.readers().contains(session) || resent.senders().contains(session);
+        return inherited.readers().contains(session) || resent.isSender(session);
     }
 
     private Stream<Long> awaitedSessions() {
         // The proxy does not wait for a mount without open files to reconnect. If it has reconnected, the proxy does
         // wait for its resent requests, because one of them may be a removal.
         Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
-        Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
+        Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders(), resumed)
                 .flatMap(ids -> ids)
                 .filter(session -> !isReadOnly(session));
         return Stream.concat(writers, absentReaders.stream());
@@ -477,7 +477,12 @@ public final class RecoveryPolicy {
 
     /** Returns the number of resent CREATE requests whose error was replaced by the result of their first execution. */
     public int resolvedCreates() {
-        return resentCreates.resolved();
+        return resentCreates.resolved() + resent.replayedCreates();
+    }
+
+    /** Returns the number of resent requests of any type that got the reply which the previous master had recorded. */
+    public int replayedReplies() {
+        return resent.replayed();
     }
 
     /**
@@ -592,8 +597,8 @@ public final class RecoveryPolicy {
             onChunkReply(request, request.slot.get(), reply, now);
         } else if (Messages.status(reply) == Messages.EINTR && request.client.takeInterruption(request)) {
             scheduler.requeue(request);
-        } else if (request.type == Messages.LOOKUP && resent.delaysLookup(request, now)) {
-            scheduler.requeue(request); // Another session has created the name while the lookup was in flight.
+        } else if (resent.discardsReply(request, reply, now)) {
+            scheduler.requeue(request);
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
         } else if (request.type != Messages.CREATE || !resentCreates.startsVerifying(request, reply)) {

@@ -197,10 +197,10 @@ final class RequestScheduler {
                 Messages.reservesAppend(request.packet)
                         ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
-            case Messages.LOOKUP -> !resent.delaysLookup(request, now);
+            case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delaysLookup(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot(sessions, now);
             // Reports a full file system until the space of all chunkservers has been added up.
-            case Messages.STATFS -> registration.spaceKnown();
+            case Messages.STATFS -> registration.spaceKnown() && !resent.delaysStatfs(request, now);
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
             case Messages.REPAIR -> registration.finished();
             case Messages.CHECK -> registration.finished() || hasAllCopies() || now - startedAt >= CHECK_TIMEOUT;

@@ -1,7 +1,5 @@
 package org.mfsha.moosefs.recovery;
 
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,19 +10,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
+import org.mfsha.moosefs.takeover.clients.RecordedChange;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Fails the requests that may have been executed already, and whose second execution would do silent damage. The proxy
- * cannot be sure that the request was executed, so it never replies with a success. Not thread-safe.
+ * Answers the requests that a previous master may have executed already. Not thread-safe.
  *
- * <p>A request counts as possibly resent if all of the following are true:
+ * <p>If a change has a reply record, its sender is known, and {@link RecordedReplies} recognizes the resent request. It
+ * gets its original reply, or an error if it could also be a new request. No other session is affected.
+ *
+ * <p>Without a record, the proxy cannot be sure that the request was executed, so it never replies with a success. It
+ * fails the request if a second execution would do silent damage, and if all of the following are true:
  *
  * <ul>
  *   <li>It matches one of the {@link RecentChanges}.
@@ -62,36 +66,7 @@ final class ResentRequests {
      */
     private static final int MAX_EXCHANGES = 64;
 
-    private static final int SYMLINK = 414;
-    private static final int MKNOD = 416;
-    private static final int MKDIR = 418;
-    private static final int UNLINK = 420;
-    private static final int RMDIR = 422;
-    private static final int RENAME = 424;
-    private static final int LINK = 426;
-
-    /** The requests that can create names which they do not mention: TRASH_RECOVER, UNDEL and SNAPSHOT. */
-    private static final Set<Integer> CREATE_TREES = Set.of(382, 458, Messages.SNAPSHOT);
-
-    private static final int RENAME_EXCHANGE = 1;
     private static final int ENOENT = 3;
-    private static final long MOUNT_ROOT = 1;
-
-    /**
-     * The effect of a request: the exchange or append that it performs, the name that it removes, and the name that it
-     * creates.
-     */
-    private record Effect(Optional<Operation> operation, Optional<Name> removes, Optional<Name> creates) {
-        static final Effect NONE = of(Optional.empty(), Optional.empty());
-
-        static Effect of(Optional<Name> removes, Optional<Name> creates) {
-            return new Effect(Optional.empty(), removes, creates);
-        }
-
-        static Effect of(Operation operation) {
-            return new Effect(Optional.of(operation), Optional.empty(), Optional.empty());
-        }
-    }
 
     /** A connection that resumes a session. */
     private static final class Connection {
@@ -125,6 +100,8 @@ final class ResentRequests {
 
     private final RecentChanges changes;
     private final Sessions sessions;
+    private final NameRequests requests;
+    private final RecordedReplies recorded;
     private final long startedAt;
     private final Map<Client, Connection> connections = new HashMap<>();
 
@@ -140,13 +117,17 @@ final class ResentRequests {
     private final Set<Name> exchanged = new HashSet<>();
     private final List<ResendReport.Failure> failures = new ArrayList<>();
     private boolean repliesDelivered;
+    private int replayed;
+    private int replayedCreates;
 
-    /** Whether the proxy knows all names that clients have created. False after one of {@link #CREATE_TREES}. */
+    /** Whether the proxy knows all names that clients have created. See {@link NameRequests#createsTree}. */
     private boolean namesKnown = true;
 
     ResentRequests(RecentChanges changes, Sessions sessions, long now) {
         this.changes = changes;
         this.sessions = sessions;
+        this.requests = new NameRequests(changes.roots());
+        this.recorded = new RecordedReplies(changes.recorded(), requests, sessions);
         this.startedAt = now;
         changes.removals().forEach((name, creator) -> creator.ifPresent(session -> used(name, session)));
         for (Operation operation : changes.operations()) {
@@ -163,7 +144,11 @@ final class ResentRequests {
 
     /** Records that the connection resumes a session. Only such connections resend requests. */
     void reconnected(Client client, long now) {
-        connections.put(client, new Connection(!repliesDelivered || now - startedAt >= PROMPT_RECONNECTION));
+        boolean missedReplies = !repliesDelivered || now - startedAt >= PROMPT_RECONNECTION;
+        connections.put(client, new Connection(missedReplies));
+        if (!missedReplies) {
+            recorded.forget(client.session());
+        }
     }
 
     /** Records the end of a connection. Must be called while it still has its requests. */
@@ -171,67 +156,115 @@ final class ResentRequests {
         connections.remove(client);
         client.requests().stream()
                 .filter(request -> request.isInFlight() && !client.isReadOnly())
-                .flatMap(request -> effect(request.packet, client.session()).operation().stream())
+                .flatMap(request -> requests.effect(request.packet, client.session()).operation().stream())
                 .limit(Math.max(0, MAX_TRACKED - interrupted.size()))
                 .forEach(interrupted::add);
     }
 
     /**
-     * Returns the sessions that may have requested a recent exchange or {@code mfsappendchunks}. The proxy must not end
-     * before they have resent their requests.
+     * Returns the sessions that may resend a recorded change, an exchange or {@code mfsappendchunks}. The proxy must
+     * not end before they have resent their requests.
      */
-    Set<Long> senders() {
-        return changes.senders();
+    Stream<Long> senders() {
+        return Stream.concat(changes.senders().stream(), recorded.senders().stream());
+    }
+
+    boolean isSender(long session) {
+        return changes.senders().contains(session) || recorded.senders().contains(session);
+    }
+
+    /** Returns the number of requests that got their recorded reply. */
+    int replayed() {
+        return replayed;
+    }
+
+    /** Returns how many of the {@link #replayed} requests were a CREATE. */
+    int replayedCreates() {
+        return replayedCreates;
     }
 
     ResendReport report(long now) {
         return new ResendReport(
                 failures,
-                senders().stream()
+                changes.senders().stream()
                         .filter(session -> sessions.hasTimedOut(session, now))
                         .sorted()
                         .toList());
     }
 
     /**
-     * Handles a session's request. Returns an error reply for the client if the request may be a resent one whose
-     * second execution would do damage. Returns empty if the request may be forwarded to the master.
+     * Handles a session's request. Returns the reply for the client if the request must not be executed, because it is
+     * or may be a resent one. Returns empty if the request may be forwarded to the master.
      */
-    Optional<Packet> refusal(Client client, Packet request, long now) {
+    Optional<Packet> answer(Client client, Packet request, long now) {
         if (client.isReadOnly()) {
             return Optional.empty(); // Its requests change nothing, and must not make those of others fail.
         }
         long session = client.session();
-        Effect effect = effect(request, session);
+        Effect effect = requests.effect(request, session);
         int id = Messages.id(request);
-        Optional<Packet> refusal = Optional.ofNullable(connections.get(client))
-                .filter(connection -> connection.isFirstUse(id) && sessions.isResending(session, now))
-                .flatMap(connection -> status(effect, connection, session))
-                .map(status -> Messages.error(request.type(), id, status));
+        Optional<Connection> resending = Optional.ofNullable(connections.get(client))
+                .filter(connection -> connection.isFirstUse(id) && sessions.isResending(session, now));
+        Optional<Packet> answer = recorded.onRequest(client, request, effect, now)
+                .map(this::replyTo)
+                .or(() -> resending
+                        .flatMap(connection -> status(effect, connection, session))
+                        .map(status -> Messages.error(request.type(), id, status)));
         effect.removes().filter(users::containsKey).ifPresent(name -> used(name, session));
-        if (refusal.isEmpty()) {
-            namesKnown &= !CREATE_TREES.contains(request.type());
+        if (answer.isEmpty()) {
+            namesKnown &= !NameRequests.createsTree(request);
             effect.creates().filter(changes.removals()::containsKey).ifPresent(name -> used(name, session));
         }
-        return refusal;
+        return answer;
+    }
+
+    private Packet replyTo(RecordedChange change) {
+        int type = change.reply().type() - 1;
+        return switch (change.repetition()) {
+            case RESENT -> {
+                replayed++;
+                replayedCreates += type == Messages.CREATE ? 1 : 0;
+                yield change.reply();
+            }
+            case AMBIGUOUS -> Messages.error(type, change.thread(), fail(change.effect(), change.session()));
+            case AMBIGUOUS_BUT_ABSENT -> Messages.error(type, change.thread(), ENOENT);
+        };
     }
 
     /**
-     * Returns whether this LOOKUP must wait until its session has resent its requests. It must if a removal or an
-     * exchange of the same name could be mistaken for a resent one now, and fail with EIO.
+     * Returns whether a lookup must wait until its session has resent its requests. It must if a new change of the same
+     * name could be mistaken for a resent one now.
      */
     boolean delaysLookup(Request lookup, long now) {
+        return requests.lookedUp(lookup.packet, lookup.session())
+                .filter(name -> recorded.delaysLookup(lookup, name, now) || wouldFailChange(lookup, name, now))
+                .isPresent();
+    }
+
+    /** See {@link RecordedReplies#delaysStatfs}. */
+    boolean delaysStatfs(Request statfs, long now) {
+        return recorded.delaysStatfs(statfs, now);
+    }
+
+    /** Handles any reply. Returns whether it answers a lookup that must wait after all, and be repeated later. */
+    boolean discardsReply(Request request, Packet reply, long now) {
+        if (request.type == Messages.STATFS) {
+            recorded.onStatfsReply(request.session());
+        }
+        return requests.lookedUp(request.packet, request.session())
+                .filter(name ->
+                        wouldFailChange(request, name, now) || recorded.discardsReply(request, name, reply, now))
+                .isPresent();
+    }
+
+    /** Returns whether the session's removal or exchange of a name would fail now, for a change without a record. */
+    private boolean wouldFailChange(Request lookup, Name name, long now) {
         long session = lookup.session();
         Connection connection = connections.get(lookup.client);
         if (connection == null || !connection.missedReplies || !sessions.isResending(session, now)) {
             return false;
         }
-        try {
-            Name name = name(ByteBuffer.wrap(lookup.packet.payload()).position(Integer.BYTES), session);
-            return exchanged.contains(name) || (mayResendRemoval(name, session) && mayBeForeign(name, session));
-        } catch (BufferUnderflowException _) {
-            return false; // The master rejects it.
-        }
+        return exchanged.contains(name) || (mayResendRemoval(name, session) && mayBeForeign(name, session));
     }
 
     private boolean mayResendRemoval(Name name, long session) {
@@ -256,7 +289,7 @@ final class ResentRequests {
             Operation operation = effect.operation().get();
             boolean logged = !changes.complete() || changes.operations().contains(operation);
             boolean executed = (connection.missedReplies && logged) || interrupted.contains(operation);
-            return executed && connection.fails(operation) ? fail(operation, session) : Optional.empty();
+            return executed && connection.fails(operation) ? Optional.of(fail(effect, session)) : Optional.empty();
         }
         return effect.removes()
                 .filter(name -> connection.missedReplies && mayResendRemoval(name, session))
@@ -265,15 +298,20 @@ final class ResentRequests {
 
     private Optional<Integer> removalStatus(Name name, long session) {
         if (mayBeForeign(name, session)) {
-            return fail("removal in inode " + name.directory(), session, display(name));
+            return Optional.of(fail(Effect.removing(name), session));
         }
         // If no session has created the name again, the proxy replies ENOENT itself. Forwarding is unsafe, because
         // another connection could create the name just before the master executes this request.
         return users.containsKey(name) ? Optional.empty() : Optional.of(ENOENT);
     }
 
-    private Optional<Integer> fail(Operation operation, long session) {
-        return switch (operation) {
+    /** Adds an exchange, an append or a removal to the report, and returns the status with which it fails. */
+    private int fail(Effect effect, long session) {
+        if (effect.operation().isEmpty()) {
+            Name name = effect.removes().orElseThrow();
+            return fail("removal in inode " + name.directory(), session, display(name));
+        }
+        return switch (effect.operation().get()) {
             case Exchange(Name source, Name target) ->
                 fail(
                         "exchange in inode " + source.directory(),
@@ -284,64 +322,14 @@ final class ResentRequests {
         };
     }
 
-    private Optional<Integer> fail(String operation, long session, String details) {
+    private int fail(String operation, long session, String details) {
         if (failures.size() < ResendReport.MAX_FAILURES) {
             failures.add(new ResendReport.Failure(operation + " by session " + session, details));
         }
-        return Optional.of(Messages.EIO);
+        return Messages.EIO;
     }
 
     private static String display(Name name) {
         return Printable.of(new String(name.name().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
-    }
-
-    /** Decodes a request (MFSCommunication.h). Each starts with the message id. */
-    private Effect effect(Packet request, long session) {
-        ByteBuffer in = ByteBuffer.wrap(request.payload());
-        try {
-            in.getInt();
-            return switch (request.type()) {
-                case UNLINK, RMDIR -> Effect.of(Optional.of(name(in, session)), Optional.empty());
-                case Messages.CREATE, MKNOD, MKDIR, SYMLINK ->
-                    Effect.of(Optional.empty(), Optional.of(name(in, session)));
-                case LINK, Messages.SNAPSHOT -> {
-                    boolean removes = in.getInt() == 0; // mfsrmsnapshot has no source.
-                    Optional<Name> name = Optional.of(name(in, session));
-                    yield removes ? Effect.of(name, Optional.empty()) : Effect.of(Optional.empty(), name);
-                }
-                case RENAME -> rename(in, session);
-                case Messages.APPEND_SLICE -> {
-                    if (in.capacity() % 2 == 1) {
-                        in.get(); // Only the form with a slice has flags.
-                    }
-                    yield Effect.of(new Append(u32(in), u32(in)));
-                }
-                default -> Effect.NONE;
-            };
-        } catch (BufferUnderflowException _) {
-            return Effect.NONE; // The master rejects it.
-        }
-    }
-
-    private Effect rename(ByteBuffer in, long session) {
-        Name source = name(in, session);
-        Name target = name(in, session);
-        // The credentials are 32-bit numbers. Only MooseFS 4 appends the mode.
-        return in.remaining() % 4 == 1 && in.get(in.limit() - 1) == RENAME_EXCHANGE
-                ? Effect.of(new Exchange(source, target))
-                : Effect.of(Optional.of(source), Optional.of(target));
-    }
-
-    private Name name(ByteBuffer in, long session) {
-        long directory = u32(in);
-        byte[] name = new byte[Byte.toUnsignedInt(in.get())];
-        in.get(name);
-        return new Name(
-                directory == MOUNT_ROOT ? changes.roots().getOrDefault(session, MOUNT_ROOT) : directory,
-                new String(name, StandardCharsets.ISO_8859_1));
-    }
-
-    private static long u32(ByteBuffer in) {
-        return Integer.toUnsignedLong(in.getInt());
     }
 }

@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.takeover;
 
+import static org.mfsha.moosefs.files.ChangelogOperation.ACQUIRE;
 import static org.mfsha.moosefs.files.ChangelogOperation.SESDISCONNECTED;
 import static org.mfsha.moosefs.files.ChangelogOperation.UNLOCK;
 
@@ -18,9 +19,11 @@ import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
+import org.mfsha.moosefs.takeover.clients.InheritedState.OpenFile;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.MountTracker;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
+import org.mfsha.moosefs.takeover.clients.PresumedOpens;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.clients.RecentChangeTracker;
 import org.mfsha.moosefs.takeover.clients.RecentCreations;
@@ -40,6 +43,7 @@ import org.mfsha.moosefs.takeover.replay.RealSizeTracker;
 import org.mfsha.moosefs.takeover.replay.ReplayFilter;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * Computes the takeover entries, which a standby appends to its changelog before its gate opens. To do so it processes
@@ -58,6 +62,8 @@ import org.mfsha.moosefs.takeover.tracking.Tracker;
  *
  * <p>Chunks: {@code ROLLBACK} and {@code SETVERSION} undo the operations that the previous master logged, but whose
  * commands reached no chunkserver ({@link ChunkOperationCheck}).
+ *
+ * <p>Open files: {@code ACQUIRE} opens the files that readers may have opened in lost entries ({@link PresumedOpens}).
  *
  * <p>Ids: the entries reserve the chunk ids ({@link ChunkIdTracker}), inode numbers ({@link FreeInodeTracker}) and
  * session ids ({@link MountTracker}) that the previous master may have assigned in lost entries.
@@ -94,11 +100,16 @@ public final class TakeoverEntries implements AutoCloseable {
     private final RealSizeTracker realSizes;
     private final RecentCreations creations = new RecentCreations();
     private final RecentChangeTracker changes = new RecentChangeTracker();
-    private final List<Tracker> trackers;
+    private final PresumedOpens presumedOpens = new PresumedOpens();
+
+    /** An array, because iterating over a list took a tenth of the time for each entry. */
+    private final Tracker[] trackers;
+
     private final TolerantReader reader = new TolerantReader();
     private long nextVersion;
     private long lastSeconds;
     private ChunkResolution resolution = ChunkResolution.NONE;
+    private Map<Long, ReplyRecord> replyRecords = Map.of();
 
     private TakeoverEntries(MetadataFile checkpoint, long nowSeconds, ChunkVersions versions) throws IOException {
         this.sessions = SessionTracker.from(checkpoint, reader);
@@ -110,17 +121,19 @@ public final class TakeoverEntries implements AutoCloseable {
         this.mounts = MountTracker.from(checkpoint, reader);
         this.freeInodes = FreeInodeTracker.from(checkpoint, locks.openInodes()::forEach, reader);
         this.realSizes = RealSizeTracker.from(checkpoint, reader);
-        this.trackers = List.of(
-                sessions,
-                locks,
-                operations,
-                nextChunkId,
-                chunkservers,
-                mounts,
-                freeInodes,
-                realSizes,
-                creations,
-                changes);
+        this.trackers = new Tracker[] {
+            sessions,
+            locks,
+            operations,
+            nextChunkId,
+            chunkservers,
+            mounts,
+            freeInodes,
+            realSizes,
+            creations,
+            changes,
+            presumedOpens
+        };
         this.nextVersion = checkpoint.version();
     }
 
@@ -211,7 +224,7 @@ public final class TakeoverEntries implements AutoCloseable {
         lastSeconds = Math.max(lastSeconds, entry.seconds().orElse(0));
         if (entry.operation().isEmpty() || !applyToTrackers(entry)) {
             reader.recordUnrecognized(entry);
-            trackers.forEach(tracker -> tracker.acceptUnknown(entry));
+            Stream.of(trackers).forEach(tracker -> tracker.acceptUnknown(entry));
         }
     }
 
@@ -322,6 +335,11 @@ public final class TakeoverEntries implements AutoCloseable {
         resolution = result;
     }
 
+    /** Includes these reply records, by version, in each {@link #plan} whose changelog has all acknowledged entries. */
+    public void useReplyRecords(Map<Long, ReplyRecord> records) {
+        replyRecords = records;
+    }
+
     /**
      * Returns the entries to append for a takeover at the given time. Most of them get a timestamp that is not earlier
      * than that of the last entry. The entries about chunks get this host's current time instead, because mfsmaster
@@ -369,6 +387,10 @@ public final class TakeoverEntries implements AutoCloseable {
         if (lost.mayHaveReachedClients()) {
             texts.addAll(mounts.reservationEntries(seconds));
         }
+        // A lost entry may have undone a recorded change, and its mount may have seen that.
+        Map<Long, ReplyRecord> records = lost.mayHaveReachedClients() ? Map.of() : replyRecords;
+        Set<OpenFile> presumed = lost.mayExist() ? presumedOpens(records) : Set.of();
+        presumed.forEach(file -> texts.add(seconds + "|" + ACQUIRE.format(file.session(), file.inode())));
         List<ChangelogEntry> entries = new ArrayList<>(texts.size());
         for (String text : texts) {
             entries.add(new ChangelogEntry(version + entries.size(), text));
@@ -376,7 +398,17 @@ public final class TakeoverEntries implements AutoCloseable {
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
         var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds));
-        return new Plan(entries, inherited(writes, seconds), safe, previous);
+        return new Plan(entries, inherited(writes, records, seconds).withPresumed(presumed), safe, previous);
+    }
+
+    /** Returns none unless all open files are known, because opening one twice would abort the replay. */
+    private Set<OpenFile> presumedOpens(Map<Long, ReplyRecord> records) {
+        Set<OpenFile> files = presumedOpens.files(records);
+        files.removeIf(file -> !locks.hasAllOpenFiles()
+                || sessions.isAbsent(file.session())
+                || !freeInodes.mayExist(file.inode())
+                || locks.openInodes().isOpen(file.session(), file.inode()));
+        return files;
     }
 
     private Set<Long> undoneChunks() {
@@ -401,7 +433,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 grantedSeconds);
     }
 
-    private InheritedState inherited(List<OpenWrite> writes, long nowSeconds) {
+    private InheritedState inherited(List<OpenWrite> writes, Map<Long, ReplyRecord> records, long nowSeconds) {
         OpenInodes open = locks.openInodes();
         List<InheritedState.RecentWrite> recent = new ArrayList<>(locks.recentWrites(lastSeconds));
         Set<Long> undone = undoneChunks();
@@ -418,7 +450,7 @@ public final class TakeoverEntries implements AutoCloseable {
                         awaited,
                         exact ? open : (_, _) -> true,
                         creations.inodes(sessions),
-                        changes.changes(sessions),
+                        changes.changes(sessions, records),
                         locks.sleepingWrites(lastSeconds))
                 .withSessionDetails(sessions.readOnly(), sessions.newest(), sessions.absentAfter());
     }

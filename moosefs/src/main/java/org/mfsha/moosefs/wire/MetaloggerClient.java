@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
 /**
@@ -53,6 +54,7 @@ public final class MetaloggerClient implements AutoCloseable {
     private final String entryContext;
     private final AtomicInteger nextBarrier = new AtomicInteger(1);
     private Backlog backlog = Backlog.none();
+    private Optional<Consumer<ReplyRecord>> recordSink = Optional.empty();
     private boolean loggedUnknownPacket;
     private long lastNopNanos = System.nanoTime();
 
@@ -72,6 +74,17 @@ public final class MetaloggerClient implements AutoCloseable {
     }
 
     /**
+     * Makes {@link #registerResume} request the reply records too, and returns this client. A master without the
+     * interposer, or with that of release 0.5.0, ignores the request.
+     *
+     * @param sink receives each record during {@link #next}, normally before its entry is returned
+     */
+    public MetaloggerClient withReplyRecords(Consumer<ReplyRecord> sink) {
+        recordSink = Optional.of(sink);
+        return this;
+    }
+
+    /**
      * Subscribes to all entries starting at {@code fromVersion}. The master retains old entries for
      * CHANGELOG_PRESERVE_SECONDS (1800). If {@code fromVersion} is older than that, the master sends only new entries.
      */
@@ -85,6 +98,10 @@ public final class MetaloggerClient implements AutoCloseable {
                 .putShort((short) TIMEOUT_SECONDS)
                 .putLong(fromVersion);
         backlog = Backlog.unknown();
+        if (recordSink.isPresent()) {
+            channel.send(new Packet(
+                    Packet.NOP, ByteBuffer.allocate(4).putInt(ReplyRecord.TYPE).array()));
+        }
         channel.send(new Packet(Packet.REGISTER, payload.array()));
         sendProbe(Backlog.PROBE_ID);
     }
@@ -176,6 +193,11 @@ public final class MetaloggerClient implements AutoCloseable {
             case Packet.NOP -> Optional.empty();
             case Packet.METACHANGES_LOG -> decodeEntry(packet);
             case Packet.VERSION -> decodeVersionReply(packet);
+            case ReplyRecord.TYPE -> {
+                ReplyRecord received = ReplyRecord.decode(packet);
+                recordSink.ifPresent(sink -> sink.accept(received));
+                yield Optional.empty();
+            }
             default -> ignoreUnknown(packet);
         };
     }

@@ -42,7 +42,8 @@ final class ResentRequestsTest {
                 Set.of(1L, 2L),
                 Map.of(new Name(9, "gone"), OptionalLong.empty(), new Name(9, "lock"), OptionalLong.of(2)),
                 (session, _) -> session == 4,
-                Map.of(1L, 9L, 2L, 9L, 3L, 9L, 4L, 9L));
+                Map.of(1L, 9L, 2L, 9L, 3L, 9L, 4L, 9L),
+                List.of());
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
         return new Scenario(inherited, true, Duration.ofMillis(600));

@@ -53,8 +53,8 @@ final class UntrustedClientsTest {
     @Test
     void creationThatTheMasterWillRefuseDoesNotMakeAResentRemovalFail() {
         var removals = Map.of(new RecentChanges.Name(1, "file"), OptionalLong.empty());
-        var changes =
-                new RecentChanges(Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L));
+        var changes = new RecentChanges(
+                Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L), List.of());
         var inherited =
                 new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
         var scenario = new Scenario(

@@ -8,7 +8,7 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * A name that one mount creates whenever it is missing, and that another mount removes. A third process on that mount
  * calls {@code stat}, whose lookup the kernel sends even while a removal waits for its reply. It sometimes opens the
- * file as well, which only libmfsio can do at that time.
+ * file as well, which only libmfsio can do at that time. There are no reply records, as after a leader of 0.5.0.
  */
 final class Inbox {
     static final String NAME = "n";

@@ -24,6 +24,12 @@ enum Invariant {
     ONE_REPLY,
     /** A resent removal does not remove a file that another mount has created since. */
     NO_REPEATED_REMOVAL,
+    /** A change of a name succeeds only if that very request was executed. */
+    NO_FALSE_SUCCESS,
+    /** A change of a name is executed once and succeeds, or is not executed and gets an ordinary error. */
+    ORIGINAL_RESULT,
+    /** Two mounts never hold a {@code mkdir} lock together. */
+    ONE_LOCK_HOLDER,
     /** Appends that wait for an absent mount do not occupy all threads of another mount for over 5 s. */
     MOUNTS_STAY_RESPONSIVE,
     /** A mount that has left long before the takeover is not reported as absent. */

@@ -155,7 +155,9 @@ final class Master {
                     .u8(Wire.OK)
                     .packet(Wire.REGISTER + 1));
         } else if (clients.contains(connection)) { // A request can be in flight when its connection is closed.
-            execute(new Request(connection, packet));
+            simulation.names.ifPresentOrElse(
+                    names -> connection.reply(names.execute(this, connection, packet)),
+                    () -> execute(new Request(connection, packet)));
         }
     }
 

@@ -2,7 +2,10 @@ package org.mfsha.moosefs.simulation;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -38,6 +41,14 @@ final class Metadata {
 
     /** The inode that has the name of the {@link Inbox}; 0 for none. */
     int inbox;
+
+    /** The existing {@link SharedNames}. */
+    final Set<Character> names = new HashSet<>();
+
+    /** The session that has changed each of them last, and how often each call was executed. For the checks only. */
+    final Map<Character, Long> lastChangers = new HashMap<>();
+
+    final Map<SharedNames.Call, Integer> executions = new HashMap<>();
 
     File file(int inode) {
         return requireNonNull(files.get(inode));

@@ -117,7 +117,8 @@ final class Mount {
         call(1 + events.below(10), type, 0, fields, caller);
     }
 
-    private void call(int firstId, int type, int inode, Wire fields, Consumer<Optional<Packet>> caller) {
+    /** Sends a request in the first idle thread from the given one on. */
+    void call(int firstId, int type, int inode, Wire fields, Consumer<Optional<Packet>> caller) {
         int id = firstId;
         while (calls.containsKey(id)) {
             id++;

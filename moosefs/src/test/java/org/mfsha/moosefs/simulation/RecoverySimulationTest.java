@@ -28,6 +28,7 @@ final class RecoverySimulationTest {
                         "chunks repaired or erased",
                         "takeover entries ROLLBACK",
                         "takeover entries SETVERSION",
+                        "resent changes, exact",
                         "restores");
         long exempt = simulate.counters.entrySet().stream()
                 .filter(counter -> counter.getKey().startsWith("files exempt"))
@@ -45,6 +46,7 @@ final class RecoverySimulationTest {
                 "NO_ERASED_CHUNK",
                 "TWO_COPIES",
                 "NO_REPEATED_REMOVAL",
+                "ORIGINAL_RESULT",
                 "CHUNKS_EXIST",
                 "VERSIONS_EXIST"
             })

@@ -37,7 +37,18 @@ final class RecoveryVariantsTest {
             # A resent removal fails.
             ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 308
             # A new removal does not.
-            ResentRequests, delaysLookup, isResending, false, NO_ERROR, 20
+            ResentRequests, wouldFailChange, isResending, false, NO_ERROR, 20
+            # A resent change gets its recorded reply.
+            RecordedReplies, onRequest, isEqual, false, ORIGINAL_RESULT, 35
+            # Without that, a resent rmdir removes the next holder's lock.
+            RecordedReplies, onRequest, isEqual, false, ONE_LOCK_HOLDER, 3435
+            # A record ends when a lookup shows that its change was undone.
+            RecordedReplies, discardsReply, isRepeatableIf, false, NO_FALSE_SUCCESS, 1147
+            # That lookup waits for the resent request.
+            RecordedReplies, delaysLookup, isResending, false, NO_REPEATED_REMOVAL, 3323
+            # A change that was undone before the takeover does not get its recorded reply.
+            takeover.clients.ChangeHistory$Attribution, repetitionOf, wasRemovedLater, false, NO_FALSE_SUCCESS, 1467
+            takeover.clients.ChangeHistory$Attribution, repetitionOf, wasCreatedLater, false, NO_FALSE_SUCCESS, 859
             # A write waits for the chunkservers.
             RequestScheduler, admits, writable, true, TWO_COPIES, 18
             # REPAIR waits for registration.

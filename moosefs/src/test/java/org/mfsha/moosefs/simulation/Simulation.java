@@ -25,6 +25,7 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * One run of a MooseFS cluster through up to three takeovers, determined by its seed. The master, the mounts and the
@@ -45,6 +46,10 @@ final class Simulation {
     final List<Chunkserver> chunkservers = new ArrayList<>();
     final Map<String, Long> counters = new TreeMap<>();
     Optional<Inbox> inbox = Optional.empty();
+    Optional<SharedNames> names = Optional.empty();
+
+    /** One seed in eight changes names instead of writing to files. */
+    private final boolean changesNames;
 
     private final boolean proxied;
     private final Set<Invariant> checked;
@@ -63,6 +68,7 @@ final class Simulation {
 
     /** @param proxied false to run plain MooseFS with the takeover entries only */
     Simulation(long seed, boolean proxied, Set<Invariant> checked, boolean tracing) {
+        this.changesNames = seed % 8 == 3;
         this.proxied = proxied;
         this.checked = checked;
         this.events = new Events(seed, tracing);
@@ -104,16 +110,10 @@ final class Simulation {
             master.log(0, "SESCONNECTED(" + session + ")", _ -> {});
         }
         long takeoverAt = 2 * SECOND + events.between(0, settings.chunkserverFaults() > 50 ? 14 * SECOND : SECOND);
-        for (int files = (int) events.between(1, 3); files > 0; files--) {
-            addFile(takeoverAt);
-        }
-        if (events.percent(25)) {
-            inbox = Optional.of(new Inbox(this, mounts.getFirst(), mounts.getLast()));
-        }
-        if (events.percent(8)) {
-            addMovingService(takeoverAt);
-        } else if (events.percent(15)) {
-            events.after(events.between(SECOND, takeoverAt - 100 * MILLI), () -> leave(takeoverAt));
+        if (changesNames) {
+            names = Optional.of(new SharedNames(this));
+        } else {
+            addFiles(takeoverAt);
         }
         if (events.percent(settings.chunkserverFaults())) {
             // Stalls the writes that are in progress at the takeover, or leaves outdated copies.
@@ -129,6 +129,20 @@ final class Simulation {
         leader.ifPresent(last -> ledger.reported(last.risks()));
         ledger.verifyDisks(master.metadata);
         count("runs");
+    }
+
+    private void addFiles(long takeoverAt) {
+        for (int files = (int) events.between(1, 3); files > 0; files--) {
+            addFile(takeoverAt);
+        }
+        if (events.percent(25)) {
+            inbox = Optional.of(new Inbox(this, mounts.getFirst(), mounts.getLast()));
+        }
+        if (events.percent(8)) {
+            addMovingService(takeoverAt);
+        } else if (events.percent(15)) {
+            events.after(events.between(SECOND, takeoverAt - 100 * MILLI), () -> leave(takeoverAt));
+        }
     }
 
     private void addFile(long takeoverAt) {
@@ -292,6 +306,9 @@ final class Simulation {
                     List.of("WRITE", "UNLOCK", "LENGTH", "TRUNC", "none").get(events.below(5));
             if (inbox.isPresent() && events.percent(60)) {
                 operation = "UNLINK";
+            } else if (changesNames) {
+                operation = List.of("CREATE(7,L", "UNLINK(7,L", "CREATE(7,S", "UNLINK(7,S", "MOVE")
+                        .get(events.below(5));
             }
             var crash = new Crash(operation, () -> replaceMaster(takeovers, false, events.now()));
             count("crashes");
@@ -407,12 +424,16 @@ final class Simulation {
                         .run(planner.checkChunkOperations(bound, lostHost, true), lostHost, complete);
                 planner.resolved(chunks);
             }
+            Map<Long, ReplyRecord> records =
+                    names.map(SharedNames::recordsAtTakeover).orElse(Map.of());
+            planner.useReplyRecords(complete ? records : Map.of());
             TakeoverEntries.Plan plan = planner.plan(planner.nextVersion(), wallSeconds(), lost, proxied);
             plan.entries().stream()
                     .filter(entry -> !entry.text().contains("CHUNKADD")) // A thousand chunks that no file uses.
                     .forEach(entry -> stored.add(takeoverEntry(entry)));
             master = new Master(this, stored);
             ledger.masterStarted(master.metadata);
+            names.ifPresent(shared -> shared.masterStarted(master.metadata));
             if (proxied) {
                 leader = Optional.of(new Leader(
                         this, master, plan.inherited(), plan.mounts(), chunks, complete, carriedOver, predecessor));

@@ -16,17 +16,23 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
  * The recovery policy with one protection switched off. The product has no switches for this: the variant is a copy of
  * its bytecode in which one method ignores the result of a call.
  *
- * @param type the simple name of a class of the policy
+ * @param type the simple name of a class of the policy, or the name of another class below {@code org.mfsha.moosefs}
  * @param method the calling method; it includes its lambdas
  * @param call the name of a method that returns a boolean, optionally after the simple name of its class and a dot
  * @param result the value that replaces the result
  */
 record Variant(String type, String method, String call, boolean result) {
+    private static final String MODULE = "org.mfsha.moosefs.";
+
+    private String className() {
+        return type.contains(".") ? MODULE + type : RecoveryPolicy.class.getPackageName() + "." + type;
+    }
+
     /** Returns a function from a seed to its violation of the invariant, or else to the empty string. */
     @SuppressWarnings("unchecked") // Only the JDK's types can cross the class loader.
     LongFunction<String> load(Invariant invariant) throws ReflectiveOperationException {
         var loader = new Loader();
-        loader.loadClass(RecoveryPolicy.class.getPackageName() + "." + type);
+        loader.loadClass(className());
         var constructor = loader.loadClass(Runner.class.getName()).getDeclaredConstructor(String.class);
         constructor.setAccessible(true);
         return (LongFunction<String>) constructor.newInstance(invariant.name());
@@ -71,7 +77,7 @@ record Variant(String type, String method, String call, boolean result) {
                 && (name.equals(call) || (invocation.owner().asInternalName() + "." + name).endsWith("/" + call));
     }
 
-    /** Defines the policy and the model anew, and shares everything else with the test. */
+    /** Defines the classes of this module anew, and shares everything else with the test. */
     private final class Loader extends ClassLoader {
         Loader() {
             super(Variant.class.getClassLoader());
@@ -79,8 +85,7 @@ record Variant(String type, String method, String call, boolean result) {
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            String policy = RecoveryPolicy.class.getPackageName();
-            if (!name.startsWith(policy) && !name.startsWith(Variant.class.getPackageName())) {
+            if (!name.startsWith(MODULE)) {
                 return super.loadClass(name, resolve);
             }
             synchronized (getClassLoadingLock(name)) {
@@ -92,7 +97,7 @@ record Variant(String type, String method, String call, boolean result) {
                     if (in == null) {
                         throw new ClassNotFoundException(name);
                     }
-                    byte[] bytes = name.equals(policy + "." + type) ? mutate(in.readAllBytes()) : in.readAllBytes();
+                    byte[] bytes = name.equals(className()) ? mutate(in.readAllBytes()) : in.readAllBytes();
                     return defineClass(name, bytes, 0, bytes.length);
                 } catch (IOException e) {
                     throw new ClassNotFoundException(name, e);

@@ -9,7 +9,9 @@ final class Wire {
     static final int GET_VERSION = 10;
     static final int REGISTER = 400;
     static final int LOOKUP = 406;
+    static final int MKDIR = 418;
     static final int UNLINK = 420;
+    static final int RENAME = 424;
     static final int OPEN = 430;
     static final int READ_CHUNK = 432;
     static final int WRITE_CHUNK = 434;

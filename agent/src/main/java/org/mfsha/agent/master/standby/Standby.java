@@ -35,6 +35,7 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.takeover.commands.MetadataSource;
@@ -522,6 +523,12 @@ public final class Standby implements ReplicaLog, AutoCloseable {
      */
     public synchronized void resolved(ChunkResolution resolution) {
         takeoverEntries.resolved(resolution);
+    }
+
+    /** Passes this node's reply records to the takeover, and lets them include those that mfsmaster makes later. */
+    public synchronized void useReplyRecords(ReplyRecords records) {
+        takeoverEntries.useReplyRecords(records.snapshot());
+        records.includeLocalMaster(master.interposer()::takeReplyRecords);
     }
 
     /**

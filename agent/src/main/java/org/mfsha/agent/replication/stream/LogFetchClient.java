@@ -13,6 +13,8 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /** Fetches changelog entries from other agents. Thread-safe. */
 public final class LogFetchClient {
@@ -21,6 +23,7 @@ public final class LogFetchClient {
     private static final long NO_ENTRIES = Long.MAX_VALUE;
 
     private final RequestSender sender;
+    private final ReplyRecords records;
 
     /** Sends requests with streamed replies to other agents. */
     public interface RequestSender {
@@ -52,8 +55,15 @@ public final class LogFetchClient {
         }
     }
 
-    public LogFetchClient(RequestSender sender) {
+    /** @param records receives the reply records of the fetched entries */
+    public LogFetchClient(RequestSender sender, ReplyRecords records) {
         this.sender = sender;
+        this.records = records;
+    }
+
+    /** Returns this node's reply records. */
+    ReplyRecords records() {
+        return records;
     }
 
     /**
@@ -86,6 +96,7 @@ public final class LogFetchClient {
             for (int i = 0; i < count; i++) {
                 lines.add(readLine(in, node));
             }
+            records.addAll(in.readNBytes(Math.min(count, ReplyRecords.CAPACITY) * ReplyRecord.BYTES));
             return new LogFetchReply(lineage, serving, lines);
         }
     }

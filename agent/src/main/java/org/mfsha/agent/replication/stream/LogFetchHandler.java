@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.codec.LineageCodec;
 import org.mfsha.agent.replication.state.AvailableLog;
 import org.mfsha.moosefs.files.ChangelogEntry;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /** Handles requests from other agents for the changelog entries that start at a given version. */
 public final class LogFetchHandler {
@@ -18,12 +20,14 @@ public final class LogFetchHandler {
     public static final String REQUEST = "changes";
 
     private final Supplier<AvailableLog> availableLog;
+    private final ReplyRecords records;
 
-    public LogFetchHandler(Supplier<AvailableLog> availableLog) {
+    public LogFetchHandler(Supplier<AvailableLog> availableLog, ReplyRecords records) {
+        this.records = records;
         this.availableLog = availableLog;
     }
 
-    /** Reads one request, and writes the lineage and the requested entries. */
+    /** Reads one request, and writes the lineage, the requested entries and their reply records. */
     public void handle(InputStream body, OutputStream response) throws IOException {
         long version = new DataInputStream(body).readLong();
         AvailableLog log = availableLog.get();
@@ -36,6 +40,9 @@ public final class LogFetchHandler {
             byte[] bytes = line.bytes();
             out.writeInt(bytes.length);
             out.write(bytes);
+        }
+        for (ReplyRecord record : records.of(version, lines.size())) {
+            out.write(record.encode()); // Release 0.5.0 does not read them.
         }
         out.flush();
     }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
@@ -23,6 +24,7 @@ import org.mfsha.linux.net.ChangelogReceiver;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MetaloggerClient;
 import org.mfsha.moosefs.wire.PacketChannel;
+import org.mfsha.moosefs.wire.ReplyRecord;
 import org.mfsha.moosefs.wire.Route;
 
 /**
@@ -54,13 +56,19 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
     }
 
     private ReplicationStream(
-            Route route, ReplicaLog log, AckSender ackSender, ChangelogStream.GapFiller gapFiller, Listener listener) {
+            Route route,
+            ReplicaLog log,
+            AckSender ackSender,
+            ChangelogStream.GapFiller gapFiller,
+            Consumer<ReplyRecord> records,
+            Listener listener) {
         this.master = route.master();
         this.ackSender = ackSender;
         this.listener = listener;
         this.stream = ChangelogStream.start(
                 master,
-                _ -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, route)),
+                _ -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, route))
+                        .withReplyRecords(records),
                 log,
                 gapFiller,
                 new StreamListener(),
@@ -80,6 +88,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
             AckSender ackSender,
             LogFetchClient logFetchClient,
             Listener listener) {
+        logFetchClient.records().readLocalMaster();
         return new ReplicationStream(
                 followedLeader.route(),
                 log,
@@ -91,6 +100,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
                         log,
                         logFetchClient,
                         listener),
+                logFetchClient.records()::add,
                 listener);
     }
 
@@ -110,6 +120,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
                     }
                     return List::of;
                 },
+                _ -> {},
                 listener);
     }
 

@@ -97,8 +97,9 @@ final class ProxyLoop {
             long proxiedClientsTotal,
             int delayedRequests,
             long delayedTotal,
-            int resolvedCreates) {
-        static final Counters NONE = new Counters(false, 0, 0, 0, 0, 0);
+            int resolvedCreates,
+            int replayedReplies) {
+        static final Counters NONE = new Counters(false, 0, 0, 0, 0, 0, 0);
     }
 
     private final ProxySockets sockets;
@@ -564,6 +565,7 @@ final class ProxyLoop {
                 policy.registeredTotal(),
                 policy.delayedRequests(),
                 policy.delayedTotal(),
-                policy.resolvedCreates());
+                policy.resolvedCreates(),
+                policy.replayedReplies());
     }
 }

@@ -336,9 +336,11 @@ public final class Recovery implements AutoCloseable {
             RecoveryStatus result = status();
             LOG.log(
                     Level.INFO,
-                    "recovery completed after {0} ms; all clients are connected directly; {1} requests were delayed",
+                    "recovery completed after {0} ms; all clients are connected directly; {1} requests were delayed,"
+                            + " and {2} resent requests got their original reply",
                     result.elapsedMillis(),
-                    result.delayedRequestsTotal());
+                    result.delayedRequestsTotal(),
+                    loop.map(ended -> ended.counters().replayedReplies()).orElse(0));
         }
     }
 

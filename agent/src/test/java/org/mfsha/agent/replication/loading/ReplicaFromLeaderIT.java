@@ -44,6 +44,7 @@ import org.mfsha.core.history.RollbackVersion;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 import org.mfsha.moosefs.wire.DownloadLimit;
@@ -186,12 +187,14 @@ final class ReplicaFromLeaderIT {
 
     private static LogFetchClient client(AvailableLog... replies) {
         Deque<AvailableLog> remaining = new ArrayDeque<>(List.of(replies));
-        var handler = new LogFetchHandler(remaining::remove);
-        return new LogFetchClient((_, _, body) -> {
-            var reply = new ByteArrayOutputStream();
-            handler.handle(new ByteArrayInputStream(body), reply);
-            return new ByteArrayInputStream(reply.toByteArray());
-        });
+        var handler = new LogFetchHandler(remaining::remove, new ReplyRecords());
+        return new LogFetchClient(
+                (_, _, body) -> {
+                    var reply = new ByteArrayOutputStream();
+                    handler.handle(new ByteArrayInputStream(body), reply);
+                    return new ByteArrayInputStream(reply.toByteArray());
+                },
+                new ReplyRecords());
     }
 
     private static AvailableLog serving(Lineage lineage) {

@@ -31,6 +31,7 @@ import org.mfsha.core.history.EpochRecord.Reason;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.core.replica.Step;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 import org.mfsha.moosefs.wire.DownloadLimit;
 import org.mfsha.moosefs.wire.Route;
@@ -83,9 +84,11 @@ final class ReplicaSourcesTest {
         var builder = new ReplicaBuilder(
                 new ReplicaDirStore(directory.resolve("data"), TestOwnership.of(directory)),
                 new MasterLauncher(config, directory, () -> false, Kernel.ofThisHost()),
-                new LogFetchClient((_, _, _) -> {
-                    throw new IOException("request to the leader");
-                }),
+                new LogFetchClient(
+                        (_, _, _) -> {
+                            throw new IOException("request to the leader");
+                        },
+                        new ReplyRecords()),
                 DownloadLimit.none());
         return new ReplicaSources(new UnmanagedMaster(config), builder, (epoch, changes) -> {
             assertThat(epoch).isEqualTo(8);

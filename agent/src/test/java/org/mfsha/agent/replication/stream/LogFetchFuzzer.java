@@ -3,6 +3,7 @@ package org.mfsha.agent.replication.stream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import org.mfsha.core.NodeId;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
 
 /** Fuzzes another agent's reply to a request for changelog entries. It may cause only IOException. */
 public final class LogFetchFuzzer {
@@ -10,7 +11,7 @@ public final class LogFetchFuzzer {
 
     public static void fuzzerTestOneInput(byte[] input) {
         try {
-            new LogFetchClient((_, _, _) -> new ByteArrayInputStream(input))
+            new LogFetchClient((_, _, _) -> new ByteArrayInputStream(input), new ReplyRecords())
                     .fetch(new NodeId("m2"), 1)
                     .isServingLogOf(1);
         } catch (IOException _) {

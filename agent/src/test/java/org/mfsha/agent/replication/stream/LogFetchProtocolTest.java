@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -26,6 +27,8 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.takeover.clients.ReplyRecords;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * Tests {@link LogFetchClient} and {@link LogFetchHandler}, the two sides of the log fetch protocol, over in-memory
@@ -48,12 +51,26 @@ final class LogFetchProtocolTest {
         for (long version = 10; version < 20; version++) {
             changelog.append(new ChangelogEntry(version, "1|CREATE(1,\u00e4\u00ff,f," + version + ")"));
         }
-        handler = new LogFetchHandler(() -> new AvailableLog(LINEAGE, true, List.of(changelog)));
+        handler = new LogFetchHandler(() -> new AvailableLog(LINEAGE, true, List.of(changelog)), new ReplyRecords());
     }
 
     @AfterEach
     void close() throws IOException {
         changelog.close();
+    }
+
+    @Test
+    void transfersTheReplyRecordsOfTheFetchedEntries() throws IOException {
+        var records = new ReplyRecords();
+        for (long version : List.of(14L, 15L, 19L, 20L)) {
+            records.add(new ReplyRecord(version, 1, 2, 3, Optional.empty()));
+        }
+        LogFetchClient client =
+                clientOf(new LogFetchHandler(() -> new AvailableLog(LINEAGE, true, List.of(changelog)), records));
+
+        client.fetch(PEER, 15);
+
+        assertThat(client.records().snapshot()).containsOnlyKeys(15L, 19L);
     }
 
     @Test
@@ -66,7 +83,8 @@ final class LogFetchProtocolTest {
 
     @Test
     void replyIndicatesWhetherNodeServesInEpoch() throws IOException {
-        var standby = new LogFetchHandler(() -> new AvailableLog(LINEAGE, false, List.of(changelog)));
+        var standby =
+                new LogFetchHandler(() -> new AvailableLog(LINEAGE, false, List.of(changelog)), new ReplyRecords());
 
         assertThat(clientOf(handler).fetch(PEER, 15).isServingIn(4)).isTrue();
         assertThat(clientOf(handler).fetch(PEER, 15).isServingIn(5)).isFalse();
@@ -92,7 +110,7 @@ final class LogFetchProtocolTest {
     }
 
     private LogFetchHandler serving(Lineage lineage) {
-        return new LogFetchHandler(() -> new AvailableLog(lineage, true, List.of(changelog)));
+        return new LogFetchHandler(() -> new AvailableLog(lineage, true, List.of(changelog)), new ReplyRecords());
     }
 
     @Test
@@ -184,13 +202,15 @@ final class LogFetchProtocolTest {
         var closed = new AtomicInteger();
         for (byte[] reply : List.of(encodedReplyFrom(10), new byte[3])) {
             try {
-                new LogFetchClient((_, _, _) -> new FilterInputStream(new ByteArrayInputStream(reply)) {
-                            @Override
-                            public void close() throws IOException {
-                                closed.incrementAndGet();
-                                super.close();
-                            }
-                        })
+                new LogFetchClient(
+                                (_, _, _) -> new FilterInputStream(new ByteArrayInputStream(reply)) {
+                                    @Override
+                                    public void close() throws IOException {
+                                        closed.incrementAndGet();
+                                        super.close();
+                                    }
+                                },
+                                new ReplyRecords())
                         .fetch(PEER, 10);
             } catch (IOException _) {
                 // The second reply is invalid.
@@ -234,15 +254,17 @@ final class LogFetchProtocolTest {
     }
 
     private static LogFetchClient clientOf(LogFetchHandler handler) {
-        return new LogFetchClient((node, name, body) -> {
-            assertThat(node).isEqualTo(PEER);
-            assertThat(name).isEqualTo(LogFetchHandler.REQUEST);
-            return handleRequest(handler, body);
-        });
+        return new LogFetchClient(
+                (node, name, body) -> {
+                    assertThat(node).isEqualTo(PEER);
+                    assertThat(name).isEqualTo(LogFetchHandler.REQUEST);
+                    return handleRequest(handler, body);
+                },
+                new ReplyRecords());
     }
 
     private static LogFetchClient clientReceiving(byte[] reply) {
-        return new LogFetchClient((_, _, _) -> new ByteArrayInputStream(reply));
+        return new LogFetchClient((_, _, _) -> new ByteArrayInputStream(reply), new ReplyRecords());
     }
 
     private static InputStream handleRequest(LogFetchHandler handler, byte[] body) throws IOException {

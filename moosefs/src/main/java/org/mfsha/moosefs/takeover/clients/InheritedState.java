@@ -2,6 +2,7 @@ package org.mfsha.moosefs.takeover.clients;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -70,6 +71,9 @@ public final class InheritedState {
         }
     }
 
+    /** A file that a session has open. */
+    public record OpenFile(long session, long inode) {}
+
     /** Tests whether a session may have a file open. Its results must not change. */
     public interface OpenFiles {
         /** Returns whether the session may have the inode open. Runs in constant time. */
@@ -94,6 +98,7 @@ public final class InheritedState {
     private final long newestSession;
     private final Map<Long, Long> absentAfter;
     private final OpenFiles openFiles;
+    private final Set<OpenFile> presumed;
     private final Map<Creation, Long> creations;
     private final RecentChanges changes;
     private final Map<Long, Duration> sleepingWrites;
@@ -124,10 +129,17 @@ public final class InheritedState {
         this.absentAfter = Map.of();
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
+        this.presumed = Set.of();
         this.creations = Map.copyOf(creations);
     }
 
-    private InheritedState(InheritedState state, Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
+    private InheritedState(
+            InheritedState state,
+            Set<Long> readOnly,
+            long newestSession,
+            Map<Long, Long> absentAfter,
+            Set<OpenFile> presumed) {
+        this.presumed = presumed;
         this.sleepingWrites = state.sleepingWrites;
         this.changes = state.changes;
         this.writes = state.writes;
@@ -151,7 +163,12 @@ public final class InheritedState {
      * @param absentAfter for each disconnected session, the timestamp after which it has caused no entry
      */
     public InheritedState withSessionDetails(Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
-        return new InheritedState(this, readOnly, newestSession, absentAfter);
+        return new InheritedState(this, readOnly, newestSession, absentAfter, presumed);
+    }
+
+    /** Returns a copy in which these open files count only as cached, and not as written; see {@link PresumedOpens}. */
+    public InheritedState withPresumed(Set<OpenFile> files) {
+        return new InheritedState(this, readOnlySessions, newestSession, absentAfter, new HashSet<>(files));
     }
 
     /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */
@@ -209,12 +226,14 @@ public final class InheritedState {
      * after closing it.
      */
     public Stream<Long> openers(long inode) {
-        return openFiles.openers(inode, sessions);
+        return openFiles.openers(inode, sessions).filter(session -> !presumed.contains(new OpenFile(session, inode)));
     }
 
     /** Returns whether the session is one of the file's {@link #openers}. */
     public boolean isOpen(long session, long inode) {
-        return sessions.contains(session) && openFiles.isOpen(session, inode);
+        return sessions.contains(session)
+                && openFiles.isOpen(session, inode)
+                && !presumed.contains(new OpenFile(session, inode));
     }
 
     /** Returns the sessions that may hold the lock of this write. */

@@ -1,8 +1,9 @@
 package org.mfsha.moosefs.takeover.clients;
 
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -13,12 +14,11 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
+import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
-import org.mfsha.moosefs.takeover.tracking.EscapedName;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * Derives {@link RecentChanges} from the changelog (filesystem.c, 3.0.117 and 4.59.2). Not thread-safe.
@@ -46,8 +46,6 @@ public final class RecentChangeTracker implements Tracker {
      */
     private static final long MAX_INTERVAL_SECONDS = 2;
 
-    private static final long RENAME_EXCHANGE = 1;
-
     private static final long FORCE_REMOVAL = 4;
 
     private record Execution(long servedSeconds, long timestampSeconds) {}
@@ -71,6 +69,7 @@ public final class RecentChangeTracker implements Tracker {
     private Optional<Recreation> recreation = Optional.empty();
 
     private final ReceivedReplies replies = new ReceivedReplies();
+    private final ChangeHistory history = new ChangeHistory();
     private long lastSeconds;
     private long servedSeconds;
 
@@ -89,24 +88,21 @@ public final class RecentChangeTracker implements Tracker {
         replies.accept(entry);
         Optional<Recreation> previous = recreation;
         recreation = Optional.empty();
+        Effect effect = history.accept(entry, servedSeconds);
         switch (entry.operation().onFiles()) {
-            case APPEND -> executed(new Append(entry.number(0), entry.number(1)));
-            case MOVE -> moved(entry);
-            case UNLINK -> removed(name(entry, 0), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
-            case SYMLINK -> removals.remove(name(entry, 0));
-            case LINK -> removals.remove(name(entry, 1));
-            case CREATE -> created(name(entry, 0), entry.numericResult());
+            case APPEND, MOVE, UNLINK, SYMLINK, LINK -> apply(effect, entry.version());
+            case CREATE -> created(effect.creates().orElseThrow(), entry.numericResult());
             case SNAPSHOT -> {
                 if (entry.number(0) != 0) {
                     removals.clear(); // A snapshot can create any name in existing directories.
                 } else if ((entry.number(3) & FORCE_REMOVAL) == 0) {
                     // This is mfsrmsnapshot without -f. With -f, the name may still exist afterwards.
-                    removed(name(entry, 1), new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
+                    apply(effect, entry.version());
                 }
             }
             // A file that is restored also gets the directories of its path, which may have any names.
             case RESTORE -> removals.clear();
-            case NONE, FREE_INODES -> {}
+            case NONE, PURGE, FREE_INODES -> {}
         }
         if (entry.operation().onOpenFiles() == OnOpenFiles.OPEN
                 && previous.isPresent()
@@ -121,18 +117,14 @@ public final class RecentChangeTracker implements Tracker {
     public void acceptUnknown(ChangelogEntry entry) {
         recreation = Optional.empty();
         removals.clear();
+        history.clear();
         missedAt = servedSeconds;
     }
 
-    private void moved(ParsedEntry entry) throws MetadataException {
-        Name source = name(entry, 0);
-        Name target = name(entry, 2);
-        if (entry.arguments().size() > 4 && entry.number(4) == RENAME_EXCHANGE) {
-            executed(new Exchange(source, target));
-        } else {
-            removed(source, new Removal(servedSeconds, entry.version(), OptionalLong.empty()));
-            removals.remove(target);
-        }
+    private void apply(Effect effect, long version) {
+        effect.operation().ifPresent(this::executed);
+        effect.removes().ifPresent(name -> removed(name, new Removal(servedSeconds, version, OptionalLong.empty())));
+        effect.creates().ifPresent(removals::remove);
     }
 
     private void executed(Operation operation) {
@@ -153,39 +145,43 @@ public final class RecentChangeTracker implements Tracker {
         recreation = Optional.ofNullable(removals.remove(name)).map(removal -> new Recreation(name, inode, removal));
     }
 
-    /** Returns the directory at an argument index, with the name that follows it. */
-    private static Name name(ParsedEntry entry, int index) throws MetadataException {
-        if (index + 1 >= entry.arguments().size()) {
-            throw new MetadataException("changelog entry " + entry.version() + " lacks a file name");
-        }
-        String name = entry.arguments().get(index + 1);
-        return new Name(
-                entry.number(index),
-                name.contains("%") ? new String(EscapedName.unescape(name), StandardCharsets.ISO_8859_1) : name);
-    }
-
-    /** Returns the changes whose requests a mount may resend. */
-    public RecentChanges changes(SessionTracker sessions) {
+    /**
+     * Returns the changes whose requests a mount may resend.
+     *
+     * @param records the reply records by version; must be empty if the changelog may lack an acknowledged entry
+     */
+    public RecentChanges changes(SessionTracker sessions, Map<Long, ReplyRecord> records) {
+        ChangeHistory.Attribution attribution = history.attribute(records, this::isRecent);
+        List<RecordedChange> recorded = attribution.unanswered().stream()
+                .filter(change -> !sessions.isAbsent(change.session()))
+                .toList();
         operations.values().removeIf(execution -> !isRecent(execution.servedSeconds()));
-        Set<Long> senders = operations.isEmpty()
-                ? Set.of()
-                : connectedSince(operations.firstEntry().getValue().timestampSeconds(), sessions);
+        var unrecorded = new LinkedHashMap<>(operations);
+        unrecorded.keySet().removeIf(attribution::covers);
+        Set<Long> senders = new HashSet<>();
+        if (!unrecorded.isEmpty()) {
+            senders.addAll(connectedSince(unrecorded.firstEntry().getValue().timestampSeconds(), sessions));
+        }
+        recorded.stream()
+                .filter(change -> change.effect().operation().isPresent())
+                .forEach(change -> senders.add(change.session()));
         Map<Name, OptionalLong> removed = new HashMap<>();
         Map<Name, Long> versions = new HashMap<>();
         removals.forEach((name, removal) -> {
-            if (isRecent(removal.servedSeconds())) {
+            if (isRecent(removal.servedSeconds()) && !attribution.coversRemovalsOf(name)) {
                 removed.put(name, removal.creator());
                 versions.put(name, removal.version());
             }
         });
         BiPredicate<Long, Long> received = replies.snapshot();
         return new RecentChanges(
-                operations.keySet(),
+                unrecorded.keySet(),
                 !isRecent(missedAt) && sessions.isComplete(),
                 senders,
                 removed,
                 (session, name) -> versions.containsKey(name) && received.test(session, versions.get(name)),
-                sessions.roots());
+                sessions.roots(),
+                recorded);
     }
 
     private Set<Long> connectedSince(long seconds, SessionTracker sessions) {

@@ -1,21 +1,32 @@
 package org.mfsha.moosefs.takeover.clients;
 
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import org.mfsha.moosefs.files.MetadataException;
+import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.tracking.EscapedName;
 
 /**
- * The last changes before a takeover that would do silent damage if a client resent their requests. The changelog shows
- * neither who requested them nor whether the reply arrived. Immutable.
+ * The last changes before a takeover, whose requests a client may resend. Immutable.
+ *
+ * <p>The changelog shows neither who requested a change nor whether the reply arrived. A change with a reply record is
+ * therefore only in {@code recorded}. The other components describe the changes that have none, and that would do
+ * silent damage if they were executed again.
  *
  * @param operations the operations that change the result each time they are executed
  * @param complete whether {@code operations} is certain to contain all recent operations of that kind
- * @param senders the sessions that may have requested one of {@code operations}
+ * @param senders the sessions that may resend such an operation, with or without a record
  * @param removals the names that were deleted or renamed. The value is the session that has created the name again, or
  *     empty if the name does not exist. A name that an unknown session has created again is omitted
  * @param answered tests whether a session certainly does not wait for the reply to its removal of a name
  * @param roots the inode of the directory that each session has mounted; a session is omitted if that is unknown
+ * @param recorded the recorded changes whose senders may still wait for the reply, newest first
  */
 public record RecentChanges(
         Set<Operation> operations,
@@ -23,10 +34,11 @@ public record RecentChanges(
         Set<Long> senders,
         Map<Name, OptionalLong> removals,
         BiPredicate<Long, Name> answered,
-        Map<Long, Long> roots) {
+        Map<Long, Long> roots,
+        List<RecordedChange> recorded) {
     /** The value for a takeover that no harmful changes preceded, so that every request can safely be resent. */
     public static final RecentChanges NONE =
-            new RecentChanges(Set.of(), true, Set.of(), Map.of(), (_, _) -> false, Map.of());
+            new RecentChanges(Set.of(), true, Set.of(), Map.of(), (_, _) -> false, Map.of(), List.of());
 
     /** Copies the collections. */
     public RecentChanges {
@@ -34,6 +46,7 @@ public record RecentChanges(
         senders = Set.copyOf(senders);
         removals = Map.copyOf(removals);
         roots = Map.copyOf(roots);
+        recorded = List.copyOf(recorded);
     }
 
     /**
@@ -42,7 +55,78 @@ public record RecentChanges(
      * @param directory the directory's inode
      * @param name the bytes of the name as ISO 8859-1 characters
      */
-    public record Name(long directory, String name) {}
+    public record Name(long directory, String name) {
+        /** Returns the place of a file in the trash. It has the file's own inode, and an empty name. */
+        public static Name inTrash(long inode) {
+            return new Name(inode, "");
+        }
+
+        // A standby calls these two for most entries. The generated ones are slow without the optimizing compiler.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Name that && directory == that.directory && name.equals(that.name);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * Long.hashCode(directory) + name.hashCode();
+        }
+
+        boolean isInTrash() {
+            return name.isEmpty();
+        }
+
+        /** Returns the directory at an argument index, with the name that follows it. */
+        static Name of(ParsedEntry entry, int index) throws MetadataException {
+            if (index + 1 >= entry.arguments().size()) {
+                throw new MetadataException("changelog entry " + entry.version() + " lacks a file name");
+            }
+            String name = entry.arguments().get(index + 1);
+            return new Name(
+                    entry.number(index),
+                    name.contains("%") ? new String(EscapedName.unescape(name), StandardCharsets.ISO_8859_1) : name);
+        }
+    }
+
+    /**
+     * The effect of a request or an entry: the exchange or append that it performs, the name that it removes, and the
+     * name that it creates.
+     */
+    public record Effect(Optional<Operation> operation, Optional<Name> removes, Optional<Name> creates) {
+        /** The effect of everything that changes no name. */
+        public static final Effect NONE = new Effect(Optional.empty(), Optional.empty(), Optional.empty());
+
+        /** Returns the effect of an exchange or append. */
+        public static Effect of(Operation operation) {
+            return new Effect(Optional.of(operation), Optional.empty(), Optional.empty());
+        }
+
+        /** Returns the effect of creating a name. */
+        public static Effect creating(Name name) {
+            return new Effect(Optional.empty(), Optional.empty(), Optional.of(name));
+        }
+
+        /** Returns the effect of removing a name. */
+        public static Effect removing(Name name) {
+            return new Effect(Optional.empty(), Optional.of(name), Optional.empty());
+        }
+
+        /** Returns the effect of a rename that is not an exchange. */
+        public static Effect renaming(Name source, Name target) {
+            return new Effect(Optional.empty(), Optional.of(source), Optional.of(target));
+        }
+
+        /** Returns the names that it changes; at most two. */
+        public List<Name> names() {
+            if (operation.orElse(null) instanceof Exchange(Name source, Name target)) {
+                return List.of(source, target);
+            }
+            List<Name> names = new ArrayList<>(2);
+            removes.ifPresent(names::add);
+            creates.ifPresent(names::add);
+            return names;
+        }
+    }
 
     /** An operation that changes the result each time it is executed. */
     public sealed interface Operation {}

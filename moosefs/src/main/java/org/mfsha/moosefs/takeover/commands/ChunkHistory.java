@@ -121,7 +121,7 @@ final class ChunkHistory {
                             entry.arguments().isEmpty() || entry.timestampSeconds() - entry.number(0) > aliveAtSeconds;
                 case SNAPSHOT -> current = mayBeFree ? OptionalLong.empty() : current;
                 case APPEND -> current = entry.number(0) == operation.inode() ? OptionalLong.empty() : current;
-                case NONE, SYMLINK, LINK, UNLINK, MOVE, RESTORE -> {}
+                case NONE, PURGE, SYMLINK, LINK, UNLINK, MOVE, RESTORE -> {}
             }
         }
 

@@ -123,7 +123,7 @@ public final class FreeInodeTracker implements Tracker, AutoCloseable {
                 case SNAPSHOT -> onSnapshot(entry.numericResults());
                 case RESTORE -> onUnlistedAllocations(); // May create directories on the file's path.
                 case FREE_INODES -> onFreeInodes(entry);
-                case NONE, LINK, UNLINK, MOVE, APPEND -> {
+                case NONE, LINK, UNLINK, MOVE, APPEND, PURGE -> {
                     // Neither allocates nor frees an inode.
                 }
             }
@@ -252,6 +252,11 @@ public final class FreeInodeTracker implements Tracker, AutoCloseable {
 
     private boolean isExact() {
         return uncertainUpTo == EXACT;
+    }
+
+    /** Returns whether an inode may exist. That is true for recently deleted ones too. */
+    public boolean mayExist(long inode) {
+        return inode <= MAX_INODE && (!isExact() || allocated.contains(inode));
     }
 
     /** Returns whether the free numbers are unknown, but could be read from a checkpoint of the current version. */

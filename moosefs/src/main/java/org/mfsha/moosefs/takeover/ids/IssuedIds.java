@@ -52,7 +52,7 @@ public final class IssuedIds {
                     }
                 }
                 case RESTORE -> highestInode++; // The spare numbers cover further directories.
-                case NONE, LINK, UNLINK, MOVE, APPEND, FREE_INODES -> {}
+                case NONE, LINK, UNLINK, MOVE, APPEND, PURGE, FREE_INODES -> {}
             }
             switch (entry.operation().onSessions()) {
                 case ADD, SKIP_ID -> nextSession = Math.max(nextSession, entry.numericResult() + 1);

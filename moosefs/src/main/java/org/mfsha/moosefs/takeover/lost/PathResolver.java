@@ -146,7 +146,7 @@ public final class PathResolver {
                         recordName(change.number(0), change, 1, wanted, entries);
                     }
                 }
-                case NONE, UNLINK, SNAPSHOT, APPEND, RESTORE, FREE_INODES -> {}
+                case NONE, UNLINK, SNAPSHOT, APPEND, RESTORE, PURGE, FREE_INODES -> {}
             }
         } catch (MetadataException _) {
             // A malformed entry provides no name and is reported verbatim.

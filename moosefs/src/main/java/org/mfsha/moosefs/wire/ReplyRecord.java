@@ -1,0 +1,82 @@
+package org.mfsha.moosefs.wire;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Optional;
+
+/**
+ * Names the session that has caused a changelog entry, and the reply that mfsmaster gave it. This is mfsha's own
+ * message, which the interposer adds to a standby's metalogger connection ({@code native/interposer/records.c}). Its
+ * payload is {@code version:64 session:32 checksum:32 type:16 length:16}, and 52 bytes for the reply. Immutable.
+ *
+ * @param version the version of the entry
+ * @param checksum {@link String#hashCode} of the entry's text. After a takeover, another entry can have that version
+ * @param thread the message id, which names a thread of the mount
+ * @param reply the reply, which starts with the message id; empty if the session no longer waits for it. The interposer
+ *     reports that with a second record for the same version, a <i>receipt</i>, whose checksum and id are 0
+ */
+public record ReplyRecord(long version, long session, int checksum, int thread, Optional<Packet> reply) {
+    /** The type of the message, "mfr1" in ASCII. A standby requests the records with a keep-alive that contains it. */
+    static final int TYPE = 0x6d667231;
+
+    private static final int HEADER_BYTES = 8;
+    private static final int REPLY_OFFSET = 20;
+    private static final int MIN_REPLY_BYTES = 5;
+    private static final int MAX_REPLY_BYTES = 52;
+
+    /** The length of the message, including its header. */
+    public static final int BYTES = HEADER_BYTES + REPLY_OFFSET + MAX_REPLY_BYTES;
+
+    /**
+     * Decodes the message that starts with its header at an offset. The array must have {@link #BYTES} from there on.
+     *
+     * @throws ProtocolException if it is malformed
+     */
+    public static ReplyRecord decode(byte[] messages, int offset) throws ProtocolException {
+        int type = ByteBuffer.wrap(messages).getInt(offset);
+        return decode(new Packet(type, Arrays.copyOfRange(messages, offset + HEADER_BYTES, offset + BYTES)));
+    }
+
+    static ReplyRecord decode(Packet packet) throws ProtocolException {
+        if (packet.type() != TYPE || packet.payload().length != BYTES - HEADER_BYTES) {
+            throw new ProtocolException("expected a reply record, but got " + packet);
+        }
+        ByteBuffer in = ByteBuffer.wrap(packet.payload());
+        long version = in.getLong();
+        long session = Integer.toUnsignedLong(in.getInt());
+        int checksum = in.getInt();
+        int type = in.getChar();
+        int length = in.getChar();
+        int thread = in.getInt();
+        if (length == 0) {
+            return new ReplyRecord(version, session, checksum, thread, Optional.empty());
+        }
+        if (length < MIN_REPLY_BYTES || length > MAX_REPLY_BYTES) {
+            throw new ProtocolException(
+                    "the reply record for entry " + version + " has a reply of " + length + " bytes");
+        }
+        byte[] reply = Arrays.copyOfRange(packet.payload(), REPLY_OFFSET, REPLY_OFFSET + length);
+        return new ReplyRecord(version, session, checksum, thread, Optional.of(new Packet(type, reply)));
+    }
+
+    /** Returns this record as it is after its receipt. */
+    public ReplyRecord received() {
+        return new ReplyRecord(version, session, checksum, thread, Optional.empty());
+    }
+
+    /** Returns the message with its header. */
+    public byte[] encode() {
+        Packet recorded = reply.orElse(Packet.empty(0));
+        return ByteBuffer.allocate(BYTES)
+                .putInt(TYPE)
+                .putInt(BYTES - HEADER_BYTES)
+                .putLong(version)
+                .putInt((int) session)
+                .putInt(checksum)
+                .putChar((char) recorded.type())
+                .putChar((char) recorded.payload().length)
+                .put(recorded.payload())
+                .putInt(HEADER_BYTES + REPLY_OFFSET, thread)
+                .array();
+    }
+}
