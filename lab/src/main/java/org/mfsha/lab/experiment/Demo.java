@@ -179,7 +179,11 @@ public final class Demo extends Experiment {
                                 && fault.nanos() - lost.acknowledgedNanos() < OutageBounds.UNREPLICATED_WINDOW_NANOS)
                 .with("moosefs", lab.host(after.node()).moosefs().version().toString())
                 .with("agents", agents);
-        addColdLoadResults(result, cold, cold.since(fault.nanos()).writtenChunksByCopies(topology.host(Role.CLIENT)));
+        if (!mayLose) {
+            result.rejectFalseErrors();
+        }
+        addColdLoadResults(
+                result, cold, cold.since(fault.nanos()).writtenChunksByCopies(topology.host(Role.CLIENT)), mayLose);
         lab.takeoverSince(topology.epoch()).ifPresent(takeover -> {
             result.with("takeover_ms", takeover.listeningAtEpochMillis() - fault.epochMillis())
                     .with("phases_micros", takeover.phaseMicros())
@@ -206,7 +210,8 @@ public final class Demo extends Experiment {
     }
 
     /** Adds the results of the cold-file load. */
-    private static void addColdLoadResults(RoundResult result, ColdReport cold, Map<Integer, Long> chunksByCopies) {
+    private static void addColdLoadResults(
+            RoundResult result, ColdReport cold, Map<Integer, Long> chunksByCopies, boolean asynchronous) {
         long errors = cold.errors().values().stream().mapToLong(Long::longValue).sum();
         long written =
                 chunksByCopies.values().stream().mapToLong(Long::longValue).sum();
@@ -220,10 +225,10 @@ public final class Demo extends Experiment {
             if (!operation.finished()) {
                 result.violations().add(new Violation(Rule.OPERATIONS_COMPLETE, name));
             }
-            // EEXIST from a retried create counts as an error, but as in the workload it does not fail the run.
+            // Without a synchronous standby, a resent create can fail with EEXIST.
             operation
                     .error()
-                    .filter(error -> !error.equals("EEXIST"))
+                    .filter(error -> !asynchronous || !error.equals("EEXIST"))
                     .ifPresent(error -> result.violations().add(new Violation(Rule.NO_ERRORS, name + ": " + error)));
         }
     }

@@ -14,6 +14,7 @@ import org.mfsha.lab.experiment.Observation.ObservedMasters;
 import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
+import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -39,6 +40,12 @@ final class InvariantChecker {
 
     /** The proxy may refuse requests as possibly resent in one of this many takeovers. */
     private static final int TAKEOVERS_PER_REFUSAL = 20;
+
+    /**
+     * A mount closes its connection after 10 s of silence, which can begin a second before its request (mastercomm.c,
+     * fs_receive_thread, 3.0.117 to 4.59.2).
+     */
+    private static final long RECONNECTION_NANOS = 9_000_000_000L;
 
     /** The jobs on the clients that keep writing to their files. No lost mount can have locked these. */
     private static final Set<String> WRITING_JOBS = Set.of(
@@ -121,6 +128,10 @@ final class InvariantChecker {
     static List<Violation> violations(Observation observation, long replayMillis, boolean hasSharedLock) {
         List<Violation> violations = dataViolations(observation);
         checkSingleMaster(observation, violations);
+        observation.jobs().errors().stream()
+                .filter(error -> error.outcome() == Completion.Outcome.REPEATED)
+                .filter(error -> !mayLackReplyRecords(observation) && !mayBypassRecovery(error, observation))
+                .forEach(error -> violations.add(new Violation(Rule.NO_FALSE_ERRORS, error.message())));
         boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
         long metadataMillis = OutageBounds.metadataMillis(observation.faults(), hadTakeover, replayMillis);
         long dataMillis = OutageBounds.dataMillis(observation.faults(), hadTakeover, replayMillis)
@@ -158,6 +169,24 @@ final class InvariantChecker {
             }
         });
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.
+    }
+
+    /** Only a synchronous standby is sure to have the records, which it keeps in the memory of its agent. */
+    private static boolean mayLackReplyRecords(Observation observation) {
+        return observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked())
+                || observation.faults().stream()
+                        .map(fault -> fault.planned().kind())
+                        .anyMatch(kind -> kind.cutsAllNodes() || kind == FaultKind.AGENTS_RESTARTED);
+    }
+
+    /** Returns whether the mount may have resent its request to the mfsmaster that had executed it. */
+    private static boolean mayBypassRecovery(Completion error, Observation observation) {
+        boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
+        return observation.faults().stream()
+                .map(fault -> fault.planned().kind().outage)
+                .anyMatch(outage -> outage == FaultKind.Outage.REFUSAL
+                        || (error.nanos() >= RECONNECTION_NANOS
+                                && (!hadTakeover || outage == FaultKind.Outage.PAUSE_AND_TAKEOVER)));
     }
 
     /**

@@ -252,7 +252,7 @@ public final class Losses extends Experiment {
             LoadStats data) {
         boolean mayLose = kind == FaultKind.HOST_LOST && !synchronous;
         String step = kind.label() + (synchronous ? "-synchronous" : "");
-        return RoundResult.of(
+        RoundResult result = RoundResult.of(
                         step,
                         kind.label() + " " + description,
                         effectiveNanos,
@@ -264,6 +264,10 @@ public final class Losses extends Experiment {
                 .with(
                         "errors_by_errno",
                         TakeoverLog.byErrno(metadata.merge(data).errors()));
+        if (synchronous) {
+            result.rejectFalseErrors();
+        }
+        return result;
     }
 
     private static boolean overlapsHostLoss(Anomaly lost, long effectiveNanos) {

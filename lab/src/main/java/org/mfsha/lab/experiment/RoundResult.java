@@ -56,6 +56,13 @@ final class RoundResult {
         with("io_errors_without_excuse", countViolations(Rule.NO_ERRORS));
     }
 
+    /** Adds a violation if a resent request has failed. Call this if the takeover had a synchronous standby. */
+    void rejectFalseErrors() {
+        if (number("repeated") > 0) {
+            violations().add(new Violation(Rule.NO_FALSE_ERRORS, number("repeated") + " operations"));
+        }
+    }
+
     /**
      * Checks the guarantees after a single fault and returns the result.
      *

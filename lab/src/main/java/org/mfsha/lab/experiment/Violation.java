@@ -6,6 +6,7 @@ record Violation(Rule rule, String detail) {
     enum Rule {
         NO_ACKNOWLEDGED_LOSS("acknowledged and not there"),
         NO_ERRORS("error shown to an application"),
+        NO_FALSE_ERRORS("error for a resent request that had succeeded"),
         OPERATIONS_COMPLETE("operation that has not ended"),
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
         IDS_ARE_UNIQUE("inode number issued twice"),

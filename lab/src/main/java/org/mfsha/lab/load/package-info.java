@@ -17,6 +17,7 @@
  * the request to the next master (mfsclient/mastercomm.c, 3.0.117). A non-idempotent operation then reports EEXIST or
  * ENOENT although it succeeded. The loads can detect this case because they use unique names. If the operation has
  * taken effect and lasted long enough to have spanned a takeover, it counts as {@code repeated}. Otherwise it is an
- * error or a loss.
+ * error or a loss. The checks permit no repeated operation in a takeover by a synchronous standby, which has the
+ * original replies.
  */
 package org.mfsha.lab.load;

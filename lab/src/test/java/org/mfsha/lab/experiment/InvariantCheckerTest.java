@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -406,6 +407,38 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.SWITCHOVER)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
     }
 
+    @Test
+    void permitsFalseErrorAfterTakeoverOnlyWithoutReplyRecords() {
+        scenario.falseErrors = List.of(falseError(1));
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+
+        scenario.takeovers = List.of(takeover(true));
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_FALSE_ERRORS);
+        assertThat(violations(FaultKind.MASTER_KILLED)).containsExactly(Rule.NO_FALSE_ERRORS);
+        assertThat(violations(FaultKind.AGENTS_RESTARTED)).isEmpty();
+        assertThat(violations(FaultKind.POWER_CUT)).isEmpty();
+    }
+
+    @Test
+    void permitsFalseErrorOnlyIfMountMayHaveReconnectedToTheSameMaster() {
+        scenario.takeovers = List.of();
+        scenario.falseErrors = List.of(falseError(8));
+        assertThat(violations(FaultKind.ADDRESS_STOLEN)).isEmpty();
+        assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).containsExactly(Rule.NO_FALSE_ERRORS);
+
+        scenario.falseErrors = List.of(falseError(9));
+        assertThat(violations(FaultKind.CUT_FROM_CLIENTS)).isEmpty();
+
+        scenario.takeovers = List.of(takeover(true));
+        assertThat(violations(FaultKind.QUORUM_LOST)).isEmpty();
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_FALSE_ERRORS);
+    }
+
+    private static Completion falseError(long seconds) {
+        FileOperation mkdir = FileOperation.on(FileOperation.Kind.MKDIR, "d");
+        return new Completion(mkdir, 0, seconds * SECOND, Completion.Outcome.REPEATED, "File exists");
+    }
+
     private static Completion failure(String error) {
         return new Completion(FileOperation.on(FileOperation.Kind.CREATE, "f"), 0, 1, Completion.Outcome.FAILED, error);
     }
@@ -443,6 +476,7 @@ class InvariantCheckerTest {
         private long dataStallNanos = 1;
         private List<SlowOperation> slowOperations = List.of();
         private List<String> errors = List.of();
+        private List<Completion> falseErrors = List.of();
         private List<String> refusals = List.of();
         private List<String> damagedChunks = List.of();
         private Map<String, Long> slowestMillis = Map.of();
@@ -480,7 +514,10 @@ class InvariantCheckerTest {
                     missing,
                     lockViolations,
                     damagedChunks,
-                    new Jobs(errors.stream().map(InvariantCheckerTest::failure).toList(), slowestMillis),
+                    new Jobs(
+                            Stream.concat(errors.stream().map(InvariantCheckerTest::failure), falseErrors.stream())
+                                    .toList(),
+                            slowestMillis),
                     refusals,
                     new LeaderHistory(leader, takeovers, leaders, lastListening, lostPaths),
                     new ObservedMasters(servers, onHosts, concurrentMasters));

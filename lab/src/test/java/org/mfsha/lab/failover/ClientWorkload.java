@@ -126,6 +126,13 @@ final class ClientWorkload implements AutoCloseable {
                         && missing.writtenNanos() - faultNanos <= 0);
     }
 
+    /** Asserts that no resent request has failed. A takeover by a synchronous standby guarantees that. */
+    void assertNoFalseErrorsSince(long faultNanos) {
+        long now = System.nanoTime();
+        LoadStats stats = workload.metadataStats(faultNanos, now).merge(workload.dataStats(faultNanos, now));
+        assertThat(stats.repeated()).as("false errors of resent requests").isZero();
+    }
+
     /** Decides whether the loss of an acknowledged operation is permitted. */
     private interface PermittedLoss {
         boolean covers(Anomaly missing, long slackNanos);

@@ -90,6 +90,7 @@ class SynchronousReplicationLabTest extends WorkloadTests {
         cluster.lab().powerOff(leader);
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isIn(standbys);
         workload.assertNothingLostSince(fault);
+        workload.assertNoFalseErrorsSince(fault);
         cluster.setSynchronousMode("on", standbys);
     }
 

@@ -30,6 +30,9 @@ abstract class WorkloadTests extends SharedClusterTests {
             assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             cluster.restoreSteadyState();
             workload.assertOnlyLastOperationsLostSince(faultNanos);
+            if (cluster.lab().takeoverSince(epoch).orElseThrow().hasAllAcked()) {
+                workload.assertNoFalseErrorsSince(faultNanos);
+            }
             assertThat(monitor.servingSequence())
                     .isSubsetOf(leader, standby)
                     .endsWith(standby)

@@ -22,8 +22,8 @@ import org.mfsha.lab.system.Commands;
 
 /**
  * Creates a cluster with the package and the quick start of the previous release, and upgrades it under load with the
- * commands of the operations guide. While the versions are mixed, each takes over from the other. Finally, the same
- * commands return the cluster to the previous release.
+ * commands of the operations guide. The same commands then return the cluster to the previous release. While the
+ * versions are mixed, each takes over from the other, both in a switchover and after a host loss.
  */
 @Tag("long")
 @RequiresLab
@@ -104,10 +104,7 @@ class ReleaseUpgradeLabTest {
         install("m2", command);
         checkPlannedStep("the upgrade of the standby", "m1", 1);
 
-        hosts.crash("m1");
-        awaitLeader("m2");
-        workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
-        hosts.awaitReboot("m1");
+        crashAndReboot("m1", "m2");
         check("the loss of the old leader's host", "m2", 2);
         assertThat(runningVersion("m1")).isEqualTo(previous);
 
@@ -122,10 +119,14 @@ class ReleaseUpgradeLabTest {
         hosts.replacePackageFile(PackageFile.previousRelease());
         install("m2", command);
         checkPlannedStep("the downgrade of the standby", "m1", 5);
+        crashAndReboot("m1", "m2");
+        check("the loss of the new leader's host", "m2", 6);
+        hosts.machine("m2").run("mfsha", "switchover");
+        checkPlannedStep("the switchover to the new version", "m1", 7);
         install("m1", command);
-        checkPlannedStep("the downgrade of the leader", "m2", 6);
+        checkPlannedStep("the downgrade of the leader", "m2", 8);
         install("w1", command);
-        checkPlannedStep("the downgrade of the witness", "m2", 6);
+        checkPlannedStep("the downgrade of the witness", "m2", 8);
         awaitListedChunkservers(CHUNKSERVERS);
         for (String host : Hosts.NAMES) {
             assertThat(runningVersion(host)).isEqualTo(previous);
@@ -133,6 +134,13 @@ class ReleaseUpgradeLabTest {
 
         assertThat(runner.alarms(CHAPTER)).isEmpty();
         assertThat(hosts.machine("w1").run("cat", "/mnt/other/existing")).isEqualTo("existing");
+    }
+
+    private void crashAndReboot(String leader, String standby) throws Exception {
+        hosts.crash(leader);
+        awaitLeader(standby);
+        workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
+        hosts.awaitReboot(leader);
     }
 
     private void run(GuideDocument document, List<Step> steps) throws Exception {
