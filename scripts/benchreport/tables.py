@@ -23,6 +23,7 @@ PROGRAMS = {
     "extract": "`tar --extract`", "extract_with_race": "the same with mfsmount's race", "read": "`tar --compare`",
     "remove": "`rm -r`", "cat": "`cat`", "cat_beside_writer": "`cat` beside a writer", "stat": "`stat`",
     "stat_beside_writer": "`stat` beside a writer", "list": "`ls -lR`", "list_beside_writer": "`ls -lR` beside a writer",
+    "cat_scattered": "`cat` of scattered files",
 }
 # The prefix of the names of some jobs of a chaos run, and their description.
 SITE_JOBS = {

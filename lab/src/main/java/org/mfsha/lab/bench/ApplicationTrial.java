@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.system.Commands;
 
@@ -24,6 +25,7 @@ record ApplicationTrial(ComparedClusters clusters, Programs programs, Path archi
     private static final String CLIENT = "client1";
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int WRITTEN_BYTES = 4096;
+    private static final int SCATTERED_FILES = 30;
 
     /** Archives 150 files. Short turns keep changes in the machine's speed from favouring one cluster. */
     private static final String ARCHIVE = """
@@ -64,8 +66,22 @@ record ApplicationTrial(ComparedClusters clusters, Programs programs, Path archi
         for (Lab lab : clusters.labs().values()) {
             lab.awaitChunkserverDisks(TIMEOUT);
             trial.shell(lab.mount(CLIENT), programs == Programs.READING ? EXTRACT : EXTRACT + " && rm -r tree");
+            if (programs == Programs.READING) {
+                createScatteredFiles(lab);
+            }
         }
         return trial;
+    }
+
+    /** Creates files whose inode numbers are so far apart that each open waits for the standby. */
+    private static void createScatteredFiles(Lab lab) throws IOException, InterruptedException {
+        Path mount = lab.mount(CLIENT);
+        Path directory = Files.createDirectory(mount.resolve("scattered"));
+        var tools = new ClientTools(lab.host(CLIENT));
+        for (int i = 0; i < SCATTERED_FILES; i++) {
+            tools.run("mfsmakesnapshot", mount + "/tree", mount + "/gap" + i);
+            Files.write(directory.resolve("f" + i), new byte[WRITTEN_BYTES]);
+        }
     }
 
     /** Runs the trial. It fails if replication was not synchronous throughout. */
@@ -100,6 +116,7 @@ record ApplicationTrial(ComparedClusters clusters, Programs programs, Path archi
 
     private Map<String, Long> timeReading(Lab lab) throws IOException, InterruptedException, TimeoutException {
         Map<String, Long> millis = timeReaders(lab, "");
+        millis.put("cat_scattered", time(lab, "", "cat scattered/*"));
         Path directory = Files.createTempDirectory(lab.mount(CLIENT), "writer");
         try (var writer = new SequentialJobs()) {
             writer.start(
