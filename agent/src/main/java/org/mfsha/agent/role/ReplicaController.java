@@ -138,7 +138,7 @@ public final class ReplicaController
                 host,
                 builder,
                 logFetchClient,
-                () -> takeover().prepare(),
+                () -> takeover().prepareInAdvance(),
                 epochUndo,
                 readiness,
                 cluster);
@@ -276,7 +276,7 @@ public final class ReplicaController
                 "update the hosts that may read the metadata",
                 () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
-            takeover.prepare();
+            takeover.prepareInAdvance();
             lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
         });
     }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable;
@@ -41,6 +42,7 @@ import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.takeover.commands.ChunkOperationCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
  * Turns this node's hot standby into the serving master after an election. The methods follow the order of the steps,
@@ -64,6 +66,22 @@ public final class Takeover {
     private final ReservationTransfer reservations;
     private final TakeoverBackoff backoff = new TakeoverBackoff();
 
+    /**
+     * A takeover that has passed its point of no return: mfsmaster may have served clients, so the epoch must be kept.
+     *
+     * @param recovery prepared, but not started
+     * @param reservations those of the previous master, which are not restored yet
+     */
+    private record Irrevocable(
+            TakeoverRequest request,
+            Optional<Adoption.Result> adoption,
+            Config settings,
+            Standby standby,
+            StandbyPromotion.Result promoted,
+            ChunkResolution chunks,
+            Recovery recovery,
+            Future<AppendReservations> reservations) {}
+
     Takeover(
             Supplier<Config> config,
             CandidateHost host,
@@ -86,7 +104,7 @@ public final class Takeover {
      * Prepares as much as possible in advance, if there is a hot standby. Does nothing while the standby waits to adopt
      * an unmanaged mfsmaster, which must not be disturbed.
      */
-    void prepare() throws IOException {
+    void prepareInAdvance() throws IOException {
         Optional<Standby> standby = lifecycle.state().ifHot();
         if (standby.isEmpty() || host.unmanagedMaster().sourceOf(standby.get()).isPresent()) {
             return;
@@ -108,18 +126,21 @@ public final class Takeover {
         LOG.log(Level.INFO, "elected leader for epoch {0}; starting the takeover", String.valueOf(epoch));
         lease.begin(epoch, request.leaseUntilNanos());
         thread.runWithin(TAKEOVER_TIMEOUT, request.phases()::progressAtNanos, "serve in epoch " + epoch, () -> {
+            Irrevocable takeover;
             try {
-                run(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
-                cluster.events().post(new Event.MasterListening(epoch));
+                takeover = prepare(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
             } catch (IOException e) {
                 cluster.events().post(new Event.MasterFailed(epoch, Failures.message(e)));
+                return;
             }
+            serve(takeover);
+            cluster.events().post(new Event.MasterListening(epoch));
         });
         thread.run("update the replica after the takeover", standbyController::reconcile);
     }
 
-    /** Runs all steps. An {@link IOException} guarantees that no client was served. */
-    private void run(TakeoverRequest request) throws IOException, InterruptedException {
+    /** Runs the steps that can be undone. An {@link IOException} guarantees that no client was served. */
+    private Irrevocable prepare(TakeoverRequest request) throws IOException, InterruptedException {
         requireEligible(request.epoch());
 
         standbyController.leaveStandbyRole();
@@ -133,9 +154,7 @@ public final class Takeover {
         Standby standby = hot.orElseThrow(() -> new IOException("this node no longer has a hot standby"));
 
         try {
-            lifecycle.startServing(promote(standby, request, adoption));
-            host.unmanagedMaster().disableAdoption();
-            backoff.recordSuccess();
+            return promote(standby, request, adoption);
         } catch (IOException | RuntimeException e) {
             // After an unexpected failure with the gate open, clients may have been served, so the epoch must be kept.
             // The agent exits, and finds the data at its next start.
@@ -205,8 +224,8 @@ public final class Takeover {
         }
     }
 
-    /** Returns when mfsmaster is listening, the virtual IP has been announced, and the leader's tasks are running. */
-    private ActiveMaster promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
+    /** Returns when mfsmaster is listening, and the virtual IP has been announced. */
+    private Irrevocable promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
             throws IOException, InterruptedException {
         Config settings = config.get(); // A concurrent reload takes effect after the takeover.
         GuardedMaster master = standby.master();
@@ -240,32 +259,7 @@ public final class Takeover {
             StandbyPromotion.Result promoted = new StandbyPromotion(virtualIp, startTimeout, lost)
                     .run(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, proxied, phases);
             listening = true;
-            Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
-
-            // The proxy admits the clients only when mfsmaster has their append reservations.
-            Set<Long> carriedOver = proxied ? reservations.restore(fetched) : Set.of();
-            Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
-            var previous = new PreviousMaster(
-                    promoted.inherited(), promoted.mounts(), chunks, carriedOver, evidence, recovery.outage());
-            recovery.start(previous, standby, launcher);
-
-            var active = new ActiveMaster(
-                    standby,
-                    promoted.leaderLog(),
-                    recovery,
-                    settings.synchronous(),
-                    launcher.nodeAddress(),
-                    virtualIp,
-                    host.connections(),
-                    cluster);
-            active.start();
-            // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
-            var _ = master.stopped().thenRun(() -> lease.onMasterStopped(master, epoch));
-            int unverified = chunks.unverified().size();
-            boolean cold = lifecycle.coldStart().isCold();
-            cluster.history().add(request.toRecord(adoption, listeningAt, promoted.idsAreSafe(), unverified, cold));
-            active.scheduleEndOfOverrides(launcher);
-            return active;
+            return new Irrevocable(request, adoption, settings, standby, promoted, chunks, recovery, fetched);
         } finally {
             if (!listening) {
                 lease.forgetProcess();
@@ -273,6 +267,49 @@ public final class Takeover {
                 recovery.close();
             }
         }
+    }
+
+    /**
+     * Admits the clients, and starts the leader's tasks. Nothing can be undone here, so this method must not declare
+     * an {@link IOException}. An unchecked exception terminates the agent, which finds the data at its next start.
+     */
+    private void serve(Irrevocable takeover) {
+        TakeoverRequest request = takeover.request();
+        Optional<Adoption.Result> adoption = takeover.adoption();
+        Standby standby = takeover.standby();
+        StandbyPromotion.Result promoted = takeover.promoted();
+        ChunkResolution chunks = takeover.chunks();
+        Recovery recovery = takeover.recovery();
+        GuardedMaster master = standby.master();
+        MasterLauncher launcher = host.launcher();
+        Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
+
+        // The proxy admits the clients only when mfsmaster has their append reservations.
+        Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(takeover.reservations()) : Set.of();
+        Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
+        var previous = new PreviousMaster(
+                promoted.inherited(), promoted.mounts(), chunks, carriedOver, evidence, recovery.outage());
+        recovery.start(previous, standby, launcher);
+
+        var active = new ActiveMaster(
+                standby,
+                promoted.leaderLog(),
+                recovery,
+                takeover.settings().synchronous(),
+                launcher.nodeAddress(),
+                host.virtualIp(),
+                host.connections(),
+                cluster);
+        active.start();
+        // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
+        var _ = master.stopped().thenRun(() -> lease.onMasterStopped(master, request.epoch()));
+        int unverified = chunks.unverified().size();
+        boolean cold = lifecycle.coldStart().isCold();
+        cluster.history().add(request.toRecord(adoption, listeningAt, promoted.idsAreSafe(), unverified, cold));
+        active.scheduleEndOfOverrides(launcher);
+        lifecycle.startServing(active);
+        host.unmanagedMaster().disableAdoption();
+        backoff.recordSuccess();
     }
 
     /** Brings mfsmaster's configuration, the firewall and the interposer up to date. */

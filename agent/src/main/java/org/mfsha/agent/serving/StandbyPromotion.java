@@ -149,6 +149,11 @@ public final class StandbyPromotion {
                 leaderLog.close();
             }
         }
+        return announce(leaderLog, plan, phases);
+    }
+
+    /** Runs when clients may have been served, so it must not declare an {@link IOException}. */
+    private Result announce(ChangelogFile leaderLog, TakeoverEntries.Plan plan, PhaseTimer phases) {
         phases.endPhase("open-gate-to-listening");
 
         unblockClients();
