@@ -289,18 +289,10 @@ public final class Takeover {
         Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
         var previous = new PreviousMaster(
                 promoted.inherited(), promoted.mounts(), chunks, carriedOver, evidence, recovery.outage());
-        recovery.start(previous, standby, launcher);
+        var context =
+                new ActiveMaster.Context(takeover.settings(), cluster, launcher, host.virtualIp(), host.connections());
+        ActiveMaster active = ActiveMaster.start(standby, promoted.leaderLog(), recovery, previous, context);
 
-        var active = new ActiveMaster(
-                standby,
-                promoted.leaderLog(),
-                recovery,
-                takeover.settings().synchronous(),
-                launcher.nodeAddress(),
-                host.virtualIp(),
-                host.connections(),
-                cluster);
-        active.start();
         // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
         var _ = master.stopped().thenRun(() -> lease.onMasterStopped(master, request.epoch()));
         int unverified = chunks.unverified().size();

@@ -3,10 +3,10 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,10 +21,13 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.Leadership.Entry;
+import org.mfsha.agent.serving.Leadership.Kind;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Timeouts;
@@ -36,14 +39,14 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.StartupTimer;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
+import org.mfsha.moosefs.recovery.PreviousMaster;
 
 /**
- * The serving mfsmaster and the tasks that the leader runs alongside it: the leader log, disk space preallocation, the
- * health check, synchronous replication, the recovery after the takeover, and the broadcast of client connections to
- * the other nodes. Thread-safe.
+ * The serving mfsmaster, with its leader log and the {@link Leadership} that runs the tasks alongside it. Thread-safe.
  */
 public final class ActiveMaster implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ActiveMaster.class.getName());
@@ -78,8 +81,11 @@ public final class ActiveMaster implements AutoCloseable {
     private final ChangelogTailer tailer;
     private final HealthCheck health;
     private final DiskReserve reserve;
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final RetryUntilDone retries = new RetryUntilDone(closed);
+    private final CountDownLatch closed;
+    private final RetryUntilDone retries;
+    private final Leadership leadership;
+    private final ChunkTasks chunks;
+    private final AbsentPeers absentPeers;
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
     private final SyncReplication sync;
@@ -97,42 +103,48 @@ public final class ActiveMaster implements AutoCloseable {
     private volatile boolean wasAskedToSave;
 
     /**
-     * Starts the leader log, the preallocation and the health check. Called as soon as mfsmaster is listening, and
-     * followed by {@link #start}.
+     * The parts of the agent that the leader's tasks use.
      *
-     * @param firstSegment the first segment of the leader log, still empty
-     * @param recovery the recovery, already started; it is closed when this object is closed
-     * @param syncMode the mode that was passed to {@link SyncReplication#prepareTakeover}
-     * @param nodeAddress the address at which this agent reaches mfsmaster's metalogger port
+     * @param settings the configuration with which the takeover was prepared
      */
-    public ActiveMaster(
+    public record Context(
+            Config settings,
+            Cluster cluster,
+            MasterLauncher launcher,
+            VirtualIp virtualIp,
+            KnownConnections connections) {}
+
+    private ActiveMaster(
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
-            SynchronousStandbys.Mode syncMode,
-            InetAddress nodeAddress,
-            VirtualIp virtualIp,
-            KnownConnections knownConnections,
-            Cluster cluster) {
+            ChunkTasks chunks,
+            Context context,
+            CountDownLatch closed) {
+        this.cluster = context.cluster();
+        VirtualIp virtualIp = context.virtualIp();
         EventQueue events = cluster.events();
         long firstVersion = firstSegment.nextVersion(); // Must be read before the tailer appends entries.
         this.recovery = recovery;
         this.promoted = promoted;
-        this.cluster = cluster;
+        this.chunks = chunks;
+        this.closed = closed;
+        this.retries = new RetryUntilDone(closed);
         this.clientBlocker = new ClientBlocker(virtualIp::blockClients, virtualIp::unblockClients, retries);
         this.logSegments = new SegmentedChangelog(firstSegment, LOG_SEGMENT_BYTES);
         this.lineage = promoted.lineage();
         this.takeoverEpoch = lineage.epoch();
         this.leaderLog = new LeaderLog(logSegments);
-        var localMaster = new InetSocketAddress(nodeAddress, virtualIp.ports().metaloggers());
-        this.tailer = ChangelogTailer.start(directory(), localMaster, leaderLog, events::selfChanged);
-        this.sync = new SyncReplication(syncMode, firstVersion, master().interposer(), BootClock.nanos());
+        var localMaster = new InetSocketAddress(
+                context.launcher().nodeAddress(), virtualIp.ports().metaloggers());
+        this.tailer = new ChangelogTailer(directory(), localMaster, leaderLog, events::selfChanged);
+        this.sync = new SyncReplication(
+                context.settings().synchronous(), firstVersion, master().interposer(), BootClock.nanos());
         this.reserve = new DiskReserve(
                 List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
                 description -> cluster.stepDown()
                         .reportImpaired(Cause.DISK_FULL, Optional.empty(), Duration.ZERO, description));
-        Workers.startOptional("disk-reserve", Workers.Priority.INHERITED, () -> reserve.runUntil(closed));
         this.health = new HealthCheck(
                 virtualIp,
                 master()::cpuTime,
@@ -142,28 +154,77 @@ public final class ActiveMaster implements AutoCloseable {
                 () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),
                 () -> sync.waitForStandbys(BootClock.nanos()).isPresent(),
                 tailer::recordMasterVersion);
-        this.connections =
-                new ConnectionMonitor(cluster, virtualIp, knownConnections, recovery, health, retries, this::epoch);
+        this.connections = new ConnectionMonitor(
+                cluster, virtualIp, context.connections(), recovery, health, retries, this::epoch);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp, cluster.history());
+        this.absentPeers = AbsentPeers.of(
+                recovery.formerPeers(),
+                virtualIp,
+                context.settings().master().ports().chunkservers());
+        // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
+        this.leadership = new Leadership(
+                closed,
+                tasks(),
+                List.of(
+                        health::close,
+                        recovery::cancel,
+                        cluster.deletions()::stopServing,
+                        recovery::close,
+                        tailer::close));
     }
 
-    /** Starts the broadcast of client connections, the wakeup of absent chunkservers, and synchronous replication. */
-    public void start() {
-        undrain(); // The takeover tried to unblock clients only once; this retries.
-        Workers.startOptional("broadcast-connections", Workers.Priority.INHERITED, () -> connections.runUntil(closed));
+    /**
+     * Starts the recovery and the leader's tasks. Call this when mfsmaster is listening, and the append reservations
+     * have been restored.
+     *
+     * @param firstSegment the first segment of the leader log, still empty
+     * @param recovery prepared, but not started; it is closed when the result is closed
+     */
+    public static ActiveMaster start(
+            Standby promoted, ChangelogFile firstSegment, Recovery recovery, PreviousMaster previous, Context context) {
+        var closed = new CountDownLatch(1);
+        context.cluster().deletions().startServing(BootClock.nanos());
+        ChunkTasks chunks = ChunkTasks.of(promoted, previous.chunks(), context, closed);
+        // The placeholders outlast the leadership, because mfsmaster may run jobs until it has stopped.
+        var _ = promoted.master()
+                .stopped()
+                .thenRun(() -> Workers.startVirtual("close-placeholders", chunks.placeholders()::close));
+        recovery.start(previous, promoted, context.launcher(), chunks); // First, because the clients are waiting.
+
+        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, context, closed);
+        active.undrain(); // The takeover tried to unblock clients only once; this retries.
+        active.leadership.start();
+        recovery.watchHeldReplies(active.sync::heldSinceNanos);
+        return active;
+    }
+
+    private List<Entry> tasks() {
+        Interposer interposer = master().interposer();
+        var deferrals = new DeferralLoop(interposer, cluster.deletions(), recovery.pacing());
         var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
-        Workers.startOptional("wake-chunkservers", Workers.Priority.INHERITED, () -> wakeup.runUntil(closed));
-        if (master().interposer().problem().isEmpty()) {
-            Workers.start(
-                    "sync-replication",
-                    new StandbyWatch(sync, master().interposer(), cluster, this::epoch, closed)::run);
+        LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
+        List<Entry> tasks = new ArrayList<>(List.of(
+                new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
+                new Entry("poll-deletions", Kind.OPTIONAL, chunks.verifier()),
+                new Entry("chunk-monitor", Kind.VIRTUAL, chunks.monitor()),
+                new Entry("unverified-chunks", Kind.VIRTUAL, chunks.unverified()),
+                new Entry("absent-peers", Kind.VIRTUAL, absentPeers),
+                new Entry("changelog-tailer", Kind.ESSENTIAL, tailer),
+                new Entry("disk-reserve", Kind.OPTIONAL, reserve),
+                // On a virtual thread, each probe would wake three other threads.
+                new Entry("health-check", Kind.ESSENTIAL, health),
+                new Entry("broadcast-connections", Kind.OPTIONAL, connections),
+                new Entry("wake-chunkservers", Kind.OPTIONAL, wakeup),
+                new Entry("lost-replies", Kind.VIRTUAL, replies),
+                new Entry("reverted-chunks", Kind.BACKGROUND, reverted)));
+        if (interposer.problem().isEmpty()) {
+            var standbys = new StandbyWatch(sync, interposer, cluster, this::epoch, closed);
+            tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
         }
-        recovery.watchHeldReplies(sync::heldSinceNanos);
-        Workers.startPeriodic("lost-replies", LostReplies.INTERVAL, closed, this::reportLostReplies);
-        Workers.startOptional("reverted-chunks", Workers.Priority.NORMAL, () -> reverted.runUntil(closed));
+        return tasks;
     }
 
-    private boolean reportLostReplies() {
+    private void reportLostReplies() {
         String effect = "replies were lost while mfsmaster could not send, so some writes may wait for two minutes";
         boolean hung = health.toleratedHang().isPresent();
         lostRepliesProblem = lostReplies.needsRecovery(master().interposer().observe(), hung, BootClock.nanos())
@@ -171,7 +232,6 @@ public final class ActiveMaster implements AutoCloseable {
                         .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
                         .map(refusal -> effect + "; a switchover would end that, but " + refusal)
                 : Optional.empty();
-        return true;
     }
 
     /**
@@ -413,7 +473,10 @@ public final class ActiveMaster implements AutoCloseable {
     public List<Problem> problems() {
         return Stream.of(
                         retries.problems().stream(),
-                        recovery.problems().stream(),
+                        recovery.proxyProblem().stream(),
+                        chunks.problems(),
+                        recovery.registrationProblem().stream(),
+                        absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem),
                         leaderLog.problem().stream().map(ProblemId.TASK_FAILED::problem),
                         reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),
                         master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
@@ -439,11 +502,8 @@ public final class ActiveMaster implements AutoCloseable {
     /** Stops the leader's tasks and mfsmaster. The entries remain readable through {@link #changelogs}. */
     @Override
     public void close() throws IOException {
-        closed.countDown();
-        health.close();
-        try (tailer;
-                recovery) {
-            // Both are closed before mfsmaster is stopped.
+        try {
+            leadership.close();
         } finally {
             promoted.stop();
         }

@@ -10,11 +10,8 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.mfsha.agent.master.standby.ChangelogStream;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFollower;
@@ -31,7 +28,7 @@ import org.mfsha.moosefs.wire.MetaloggerEvent;
  * switches permanently to a metalogger connection. mfsmaster keeps the entries of the last 30 minutes in memory.
  * Thread-safe.
  */
-final class ChangelogTailer implements AutoCloseable {
+final class ChangelogTailer implements LeaderTask, AutoCloseable {
     private static final Logger LOG = System.getLogger(ChangelogTailer.class.getName());
     /** Not critical for latency: only a switchover waits for the leader log, and it polls explicitly. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -45,7 +42,6 @@ final class ChangelogTailer implements AutoCloseable {
     private final InetSocketAddress master;
     private final LeaderLog leaderLog;
     private final Runnable onAdvanced;
-    private final CountDownLatch closed = new CountDownLatch(1);
     private final AtomicLong masterNextVersion = new AtomicLong();
 
     @GuardedBy("this")
@@ -55,38 +51,42 @@ final class ChangelogTailer implements AutoCloseable {
     private Optional<ChangelogStream> fallbackStream = Optional.empty();
 
     private volatile boolean incomplete;
-
-    private ChangelogTailer(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
-        this.directory = directory;
-        this.master = master;
-        this.leaderLog = leaderLog;
-        this.onAdvanced = onAdvanced;
-    }
+    private volatile boolean closed;
+    private Duration interval = POLL_INTERVAL;
+    private long polledVersion;
 
     /**
-     * Starts copying.
+     * Creates the tailer.
      *
      * @param directory the directory of mfsmaster's changelog, to which it writes each entry before it replies to the
      *     client
      * @param master the address of mfsmaster's metalogger port
      * @param onAdvanced runs after new entries have been appended to the leader log
      */
-    static ChangelogTailer start(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
-        var tailer = new ChangelogTailer(directory, master, leaderLog, onAdvanced);
-        Workers.start("changelog-tailer", tailer::run);
-        return tailer;
+    ChangelogTailer(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
+        this.directory = directory;
+        this.master = master;
+        this.leaderLog = leaderLog;
+        this.onAdvanced = onAdvanced;
     }
 
-    private void run() throws InterruptedException {
-        Duration interval = POLL_INTERVAL;
-        long before = leaderLog.nextVersion();
-        while (!closed.await(interval.toNanos(), TimeUnit.NANOSECONDS) && poll().isEmpty()) {
-            long after = leaderLog.nextVersion();
-            interval = after == before
-                    ? Collections.min(List.of(interval.plus(POLL_INTERVAL_STEP), MAX_POLL_INTERVAL))
-                    : POLL_INTERVAL;
-            before = after;
+    @Override
+    public Duration begin() {
+        polledVersion = leaderLog.nextVersion();
+        return interval;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        if (closed || poll().isPresent()) {
+            return Optional.empty();
         }
+        long after = leaderLog.nextVersion();
+        interval = after == polledVersion
+                ? Collections.min(List.of(interval.plus(POLL_INTERVAL_STEP), MAX_POLL_INTERVAL))
+                : POLL_INTERVAL;
+        polledVersion = after;
+        return Optional.of(interval);
     }
 
     /**
@@ -107,7 +107,7 @@ final class ChangelogTailer implements AutoCloseable {
      * fall back to it, and otherwise empty.
      */
     synchronized Optional<ChangelogStream> poll() {
-        if (closed.getCount() == 0 || fallbackStream.isPresent()) {
+        if (closed || fallbackStream.isPresent()) {
             return fallbackStream;
         }
         long before = leaderLog.nextVersion();
@@ -183,7 +183,7 @@ final class ChangelogTailer implements AutoCloseable {
     public void close() throws IOException {
         Optional<ChangelogStream> fallback = poll();
         synchronized (this) {
-            closed.countDown();
+            closed = true;
             if (fileReader.isPresent()) {
                 fileReader.get().close();
             }

@@ -5,10 +5,9 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -16,13 +15,13 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 /**
  * Connects once to each chunkserver that is absent after a takeover, so that it notices a dead connection to a previous
  * master. The new leader also resets such connections directly, but only those that the previous leader has reported to
- * it. {@link #runUntil} needs a dedicated thread.
+ * it.
  *
  * <p>A chunkserver checks the timeouts of that connection only when {@code poll} reports an event on any of its sockets
  * (main.c, mainloop, 4.59.2; 3.0.117 checks them every 10 ms). It sends nothing while it waits for the reply to its
  * registration (masterconn.c), so without a client it would wait forever.
  */
-final class ChunkserverWakeup {
+final class ChunkserverWakeup implements LeaderTask {
     private static final Logger LOG = System.getLogger(ChunkserverWakeup.class.getName());
 
     /**
@@ -39,21 +38,28 @@ final class ChunkserverWakeup {
     /** The endpoints of the chunkservers that have connected to this master, or have accepted a connection. */
     private final Set<String> awake = ConcurrentHashMap.newKeySet();
 
+    private long delayMillis;
+
     ChunkserverWakeup(ChunkserverWatch.Source source, KnownChunkservers known) {
         this.known = known;
         this.source = source;
     }
 
+    @Override
+    public Duration begin() {
+        delayMillis = FIRST_DELAY_MILLIS;
+        return Duration.ofMillis(delayMillis);
+    }
+
     /**
-     * Connects to the absent chunkservers until each has accepted a connection or has connected to mfsmaster, or until
-     * the latch is released. Failures are retried at growing intervals, because the network may return later than the
+     * Connects to the absent chunkservers until each has accepted a connection or has connected to mfsmaster.
+     * Failures are retried at growing intervals, because the network may return later than the
      * nodes after a power failure.
      */
-    void runUntil(CountDownLatch closed) throws InterruptedException {
-        long delayMillis = FIRST_DELAY_MILLIS;
-        while (!closed.await(delayMillis, TimeUnit.MILLISECONDS) && !wakeAbsent()) {
-            delayMillis = Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
-        }
+    @Override
+    public Optional<Duration> runRound() throws InterruptedException {
+        delayMillis = Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
+        return wakeAbsent() ? Optional.empty() : Optional.of(Duration.ofMillis(delayMillis));
     }
 
     /**

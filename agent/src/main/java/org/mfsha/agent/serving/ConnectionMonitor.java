@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -29,10 +28,10 @@ import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Monitors the leader's connectivity to its clients: broadcasts their connections, which the next leader must reset,
- * and reports if clients cannot reach this node, or no chunkserver does. {@link #runUntil} needs a dedicated thread;
+ * and reports if clients cannot reach this node, or no chunkserver does. {@link #runRound} runs on one thread;
  * {@link #problems} may be called by any thread.
  */
-final class ConnectionMonitor {
+final class ConnectionMonitor implements LeaderTask {
     private static final Logger LOG = System.getLogger(ConnectionMonitor.class.getName());
     private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
 
@@ -64,6 +63,7 @@ final class ConnectionMonitor {
     private final ChunkserverWatch chunkservers = new ChunkserverWatch(this::listChunkservers, BootClock.nanos());
     private List<ClientConnection> established = List.of();
     private Set<String> receivers = Set.of();
+    private long linkCheckDue;
     private long serial;
     private long sentParts;
     private boolean wasRecovering = true;
@@ -106,29 +106,31 @@ final class ConnectionMonitor {
         }
     }
 
-    /** Runs until the latch is released. */
-    void runUntil(CountDownLatch closed) throws InterruptedException {
-        long linkCheckDue = BootClock.nanos();
-        long intervalMillis;
-        do {
-            RecoveryStatus status = recovery.status();
-            // Listing the connections takes milliseconds, and they rarely change in the middle of a long
-            // registration.
-            boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
-            intervalMillis =
-                    status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
-            intervalMillis += status.active() ? knownConnections.all().size() / CONNECTIONS_PER_MILLI : 0;
-            retries.run(
-                    "could not update the list of client connections, so "
-                            + "clients would be slow to notice a takeover",
-                    this::broadcastNow);
-            wasRecovering = status.active();
-            if (BootClock.nanos() >= linkCheckDue) {
-                linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
-                retries.run("could not check whether clients can reach this node", this::reportIsolation);
-                retries.run("could not check whether chunkservers are connected", this::checkChunkservers);
-            }
-        } while (!closed.await(intervalMillis, TimeUnit.MILLISECONDS));
+    @Override
+    public Duration begin() {
+        linkCheckDue = BootClock.nanos();
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Optional<Duration> runRound() throws InterruptedException {
+        RecoveryStatus status = recovery.status();
+        // Listing the connections takes milliseconds, and they rarely change in the middle of a long
+        // registration.
+        boolean steady = status.paced() && status.elapsedMillis() > RECONNECTION_MILLIS;
+        long intervalMillis =
+                status.active() && !steady ? RECOVERY_BROADCAST_INTERVAL_MILLIS : BROADCAST_INTERVAL_MILLIS;
+        intervalMillis += status.active() ? knownConnections.all().size() / CONNECTIONS_PER_MILLI : 0;
+        retries.run(
+                "could not update the list of client connections, so " + "clients would be slow to notice a takeover",
+                this::broadcastNow);
+        wasRecovering = status.active();
+        if (BootClock.nanos() >= linkCheckDue) {
+            linkCheckDue = BootClock.nanos() + TimeUnit.MILLISECONDS.toNanos(BROADCAST_INTERVAL_MILLIS);
+            retries.run("could not check whether clients can reach this node", this::reportIsolation);
+            retries.run("could not check whether chunkservers are connected", this::checkChunkservers);
+        }
+        return Optional.of(Duration.ofMillis(intervalMillis));
     }
 
     private void checkChunkservers() throws IOException {

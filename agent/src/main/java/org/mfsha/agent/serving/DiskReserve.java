@@ -8,8 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -26,7 +24,7 @@ import org.mfsha.linux.Preallocation;
  * time for a switchover. Entries that are already missing from the file are reported too. Not
  * thread-safe, except for {@link #problem}.
  */
-final class DiskReserve {
+final class DiskReserve implements LeaderTask {
     private static final Logger LOG = System.getLogger(DiskReserve.class.getName());
     /** The amount that mfsmaster writes in ten seconds at full speed. */
     static final long RESERVE_BYTES = 16L << 20;
@@ -103,17 +101,24 @@ final class DiskReserve {
         }
     }
 
+    @Override
+    public Duration begin() {
+        return interval();
+    }
+
     /**
      * Runs {@link #check} periodically until this node stops serving. Unused preallocated blocks are freed when the
      * files are deleted.
      */
-    void runUntil(CountDownLatch stopped) throws InterruptedException {
+    @Override
+    public Optional<Duration> runRound() {
+        check();
+        return Optional.of(interval());
+    }
+
+    @Override
+    public void onLeadershipEnded() {
         try {
-            while (!stopped.await(
-                    (problem().isEmpty() ? CHECK_INTERVAL : CHECK_INTERVAL_AFTER_FAILURE).toNanos(),
-                    TimeUnit.NANOSECONDS)) {
-                check();
-            }
             for (GrowingFile file : files) {
                 file.close();
             }
@@ -123,6 +128,10 @@ final class DiskReserve {
                     "could not close a changelog file after preallocating disk space: {0}",
                     e.getMessage());
         }
+    }
+
+    private Duration interval() {
+        return problem().isEmpty() ? CHECK_INTERVAL : CHECK_INTERVAL_AFTER_FAILURE;
     }
 
     /** Preallocates space as needed. Reports if that fails or if entries are already missing. */

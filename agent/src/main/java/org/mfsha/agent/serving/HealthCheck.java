@@ -7,13 +7,10 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -22,9 +19,9 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * the process exists or that its port accepts connections is not enough: the kernel also accepts connections for a
  * stopped process.
  */
-final class HealthCheck implements AutoCloseable {
+final class HealthCheck implements LeaderTask, AutoCloseable {
     private static final Logger LOG = System.getLogger(HealthCheck.class.getName());
-    private static final long PROBE_INTERVAL_MILLIS = 500;
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
     /** A probe without a reply is repeated after this time, so that the hang detection runs often enough. */
     private static final Duration MAX_PROBE_TIMEOUT = Duration.ofSeconds(1);
 
@@ -38,8 +35,10 @@ final class HealthCheck implements AutoCloseable {
     private final Runnable onRecovered;
     private final BooleanSupplier repliesHeld;
     private final LongConsumer onVersion;
-    private final Semaphore closed = new Semaphore(0);
-    private final Thread thread;
+    private Optional<MasterProbe> connection = Optional.empty();
+    private boolean wasHung;
+    private volatile Optional<Thread> thread = Optional.empty();
+    private volatile boolean closed;
     private volatile boolean suspended;
     private volatile boolean resetPending;
     private volatile boolean responsive = true;
@@ -54,7 +53,7 @@ final class HealthCheck implements AutoCloseable {
     }
 
     /**
-     * Creates the health check, and starts the thread that probes mfsmaster.
+     * Creates the health check.
      *
      * @param cpuTime supplies the total CPU time of the mfsmaster process
      * @param hangTimeout supplies how long mfsmaster may fail to reply while it uses no CPU time
@@ -82,8 +81,6 @@ final class HealthCheck implements AutoCloseable {
         this.onRecovered = onRecovered;
         this.repliesHeld = repliesHeld;
         this.onVersion = onVersion;
-        // A platform thread: on a virtual thread, each probe would wake three other threads.
-        this.thread = Workers.start("health-check", this::run);
     }
 
     /**
@@ -112,30 +109,37 @@ final class HealthCheck implements AutoCloseable {
         return responsive ? Duration.ZERO : Duration.ofNanos(BootClock.nanos() - repliedAt);
     }
 
-    private void run() {
-        Optional<MasterProbe> probe = Optional.empty();
-        boolean hung = false;
-        try {
-            while (!closed.tryAcquire(PROBE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-                probe = sendProbe(probe);
-                responsive = probe.isPresent();
-                if (responsive) {
-                    repliedAt = BootClock.nanos();
-                }
-                boolean wasHung = hung;
-                hung = isHung();
-                if (hung) {
-                    reportHang();
-                } else if (wasHung) {
-                    toleratedHang = Optional.empty();
-                    onRecovered.run();
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            probe.ifPresent(HealthCheck::close);
+    @Override
+    public Duration begin() {
+        thread = Optional.of(Thread.currentThread());
+        return PROBE_INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        if (closed) {
+            return Optional.empty();
         }
+        connection = sendProbe(connection);
+        responsive = connection.isPresent();
+        if (responsive) {
+            repliedAt = BootClock.nanos();
+        }
+        boolean hung = isHung();
+        if (hung) {
+            reportHang();
+        } else if (wasHung) {
+            toleratedHang = Optional.empty();
+            onRecovered.run();
+        }
+        wasHung = hung;
+        return Optional.of(PROBE_INTERVAL);
+    }
+
+    @Override
+    public void release() {
+        connection.ifPresent(HealthCheck::close);
+        connection = Optional.empty();
     }
 
     private void reportHang() {
@@ -193,7 +197,11 @@ final class HealthCheck implements AutoCloseable {
 
     @Override
     public void close() {
-        closed.release();
+        closed = true;
+        thread.ifPresent(HealthCheck::stop);
+    }
+
+    private static void stop(Thread thread) {
         thread.interrupt();
         try {
             thread.join(CLOSE_TIMEOUT);

@@ -10,8 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -29,10 +27,9 @@ import org.mfsha.moosefs.wire.MasterProbe;
 /**
  * Finds the files of the chunks whose outdated copies mfsmaster has declared current. Logs their paths, and adds them
  * to this leader's record in the history. A chunk is recorded at once, and marked as harmless afterwards if
- * {@link AcceptanceCheck} proves that, so the report stays if this node fails during the check. {@link #runUntil}
- * needs a dedicated thread.
+ * {@link AcceptanceCheck} proves that, so the report stays if this node fails during the check.
  */
-final class RevertedChunkReporter {
+final class RevertedChunkReporter implements LeaderTask {
     private static final Logger LOG = System.getLogger(RevertedChunkReporter.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -48,6 +45,10 @@ final class RevertedChunkReporter {
     private long harmless;
     private Optional<Instant> revertedAt = Optional.empty();
 
+    // The log positions of the last two rounds. The older one also precedes a message that was read a little late.
+    private long older;
+    private long newer;
+
     /** Creates the reporter for the mfsmaster whose first changelog entry has the version {@code firstVersion}. */
     RevertedChunkReporter(
             ActiveMaster serving,
@@ -62,21 +63,29 @@ final class RevertedChunkReporter {
         this.history = history;
     }
 
-    /** Runs until the latch is released, and then reports the last chunks. */
-    void runUntil(CountDownLatch closed) throws InterruptedException {
-        // The log positions of the last two rounds. The older one also precedes a message that was read a little late.
-        long older = firstVersion;
-        long newer = firstVersion;
-        for (boolean last = false; !last; ) {
-            last = closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-            long position = serving.position().version();
-            Set<Long> chunks = serving.master().takeRevertedChunks();
-            if (!chunks.isEmpty()) {
-                report(chunks, older);
-            }
-            older = newer;
-            newer = position;
+    @Override
+    public Duration begin() {
+        older = firstVersion;
+        newer = firstVersion;
+        return INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        long position = serving.position().version();
+        Set<Long> chunks = serving.master().takeRevertedChunks();
+        if (!chunks.isEmpty()) {
+            report(chunks, older);
         }
+        older = newer;
+        newer = position;
+        return Optional.of(INTERVAL);
+    }
+
+    /** Reports the last chunks. */
+    @Override
+    public void onLeadershipEnded() {
+        var _ = runRound();
     }
 
     private void report(Set<Long> accepted, long acceptedFrom) {

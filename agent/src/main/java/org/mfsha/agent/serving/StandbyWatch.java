@@ -3,6 +3,8 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -21,11 +23,11 @@ import org.mfsha.linux.net.Interposer;
 
 /**
  * Drives {@link SyncReplication}: checks the standbys periodically, passes its proposals to the core, and keeps a
- * subscription to the acknowledgements of each other candidate. {@link #run} needs a dedicated thread.
+ * subscription to the acknowledgements of each other candidate.
  */
-final class StandbyWatch {
+final class StandbyWatch implements LeaderTask {
     private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
-    private static final long CHECK_INTERVAL_MILLIS = 50;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
     private static final long RETRY_MILLIS = 100;
 
     private final SyncReplication sync;
@@ -48,25 +50,29 @@ final class StandbyWatch {
         this.closed = closed;
     }
 
-    /** Runs until this node stops serving. */
-    void run() throws InterruptedException {
-        while (!closed.await(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-            interposer.allowEarlyOpens(
-                    cluster.health().allCandidatesPresumeOpens(cluster.members().cluster()));
-            Set<NodeId> candidates = otherCandidates();
-            Set<NodeId> hot = candidates.stream()
-                    .filter(node -> cluster.peers()
-                            .of(node)
-                            .filter(seen -> seen.status().hot())
-                            .isPresent())
-                    .collect(Collectors.toSet());
-            sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
-            for (NodeId standby : candidates) {
-                if (sync.needsAcks() && subscribed.add(standby)) {
-                    Workers.start("acks-" + standby, () -> keepSubscribed(standby));
-                }
+    @Override
+    public Duration begin() {
+        return CHECK_INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        interposer.allowEarlyOpens(
+                cluster.health().allCandidatesPresumeOpens(cluster.members().cluster()));
+        Set<NodeId> candidates = otherCandidates();
+        Set<NodeId> hot = candidates.stream()
+                .filter(node -> cluster.peers()
+                        .of(node)
+                        .filter(seen -> seen.status().hot())
+                        .isPresent())
+                .collect(Collectors.toSet());
+        sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
+        for (NodeId standby : candidates) {
+            if (sync.needsAcks() && subscribed.add(standby)) {
+                Workers.start("acks-" + standby, () -> keepSubscribed(standby));
             }
         }
+        return Optional.of(CHECK_INTERVAL);
     }
 
     private Set<NodeId> otherCandidates() {

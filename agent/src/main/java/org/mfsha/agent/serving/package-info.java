@@ -8,7 +8,9 @@
  * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
  * that mfsmaster responds, broadcasts the list of connections that the next leader will need
  * ({@link org.mfsha.agent.serving.ConnectionMonitor}), and runs synchronous replication
- * ({@link org.mfsha.agent.serving.SyncReplication}). These tasks post their events directly to the core's queue.
+ * ({@link org.mfsha.agent.serving.SyncReplication}). It also protects chunk copies
+ * ({@link org.mfsha.agent.serving.ChunkTasks}). One {@link org.mfsha.agent.serving.Leadership} starts and ends these
+ * tasks. They post their events directly to the core's queue.
  * {@link org.mfsha.agent.serving.RetryUntilDone} repeats operations that must eventually succeed.
  *
  * <p>{@link org.mfsha.agent.serving.Adoption} runs at most once per cluster, before the first takeover. It stops the

@@ -10,6 +10,8 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -99,7 +101,10 @@ final class ChangelogTailerTest {
 
     private ChangelogTailer start() {
         var address = new InetSocketAddress(master.getInetAddress(), master.getLocalPort());
-        return ChangelogTailer.start(directory, address, new LeaderLog(leaderLog), advanced::release);
+        var tailer = new ChangelogTailer(directory, address, new LeaderLog(leaderLog), advanced::release);
+        var entry = new Leadership.Entry("changelog-tailer", Leadership.Kind.ESSENTIAL, tailer);
+        new Leadership(new CountDownLatch(1), List.of(entry), List.of()).start();
+        return tailer;
     }
 
     private boolean acceptsConnection() throws IOException {

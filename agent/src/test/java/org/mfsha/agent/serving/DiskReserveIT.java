@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +35,7 @@ final class DiskReserveIT {
 
     @AfterEach
     void unmountDisk() throws Exception {
-        reserve.runUntil(new CountDownLatch(0));
+        reserve.onLeadershipEnded();
         run("umount", directory.toString());
     }
 

@@ -13,10 +13,10 @@ import org.mfsha.moosefs.recovery.RegistrationPacer;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
- * Runs a {@link RegistrationPacer} for as long as pacing is useful. {@link DeferralLoop} drives it, and the proxy
+ * Runs a {@link RegistrationPacer} for as long as pacing is useful. {@code DeferralLoop} drives it, and the proxy
  * supplies the clients' demand. Times are nanoseconds on {@code CLOCK_BOOTTIME}. Thread-safe.
  */
-final class Pacing {
+public final class Pacing {
     private static final Logger LOG = System.getLogger(Pacing.class.getName());
 
     /** For this long after a pause, registration counts as paced. It bridges a turn of the registration. */
@@ -62,12 +62,12 @@ final class Pacing {
     }
 
     /** See {@link RegistrationPacer#onStopped}. */
-    synchronized void onStopped(long connection, long turnEnd, long now) {
+    public synchronized void onStopped(long connection, long turnEnd, long now) {
         pacer.ifPresent(running -> running.onStopped(connection, turnEnd, now));
     }
 
     /** See {@link RegistrationPacer#advance}. */
-    synchronized Optional<Duration> advance(long now) {
+    public synchronized Optional<Duration> advance(long now) {
         if (pacer.isEmpty()) {
             return Optional.empty();
         }

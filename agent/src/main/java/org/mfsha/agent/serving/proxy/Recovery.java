@@ -3,7 +3,6 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.Selector;
@@ -11,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -19,15 +19,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
-import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
@@ -36,20 +34,16 @@ import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.agent.serving.proxy.AbsentPeers.Peer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
-import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AppendRisks;
-import org.mfsha.moosefs.recovery.DeletionCheck;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
@@ -58,13 +52,11 @@ import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Manages the recovery of a newly promoted mfsmaster: proxies its clients, monitors chunk registration, verifies
- * the deletions of the previous leader, and then enables chunk replication. It also has the deletions of this mfsmaster
- * recorded, for the next recovery.
+ * Manages the recovery of a newly promoted mfsmaster: proxies its clients, and monitors chunk registration.
  *
  * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
  * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
- * {@link #problems}. Thread-safe.
+ * {@link #proxyProblem}. Thread-safe.
  */
 public final class Recovery implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Recovery.class.getName());
@@ -96,7 +88,36 @@ public final class Recovery implements AutoCloseable {
             List<ClientConnection> chunkservers,
             List<ClientConnection> clients,
             Set<String> lostHost,
-            Optional<Duration> outage) {}
+            Optional<Duration> outage) {
+        /** Returns the connections of the chunkservers that were not on the lost host. */
+        public List<ClientConnection> awaitedChunkservers() {
+            return chunkservers.stream()
+                    .filter(connection ->
+                            !lostHost.contains(connection.client().getAddress().getHostAddress()))
+                    .toList();
+        }
+
+        /** Returns the elements that remain if each of {@code removed} takes away one with the same key. */
+        public static <T> List<T> without(Collection<T> elements, Collection<T> removed, Function<T, Object> key) {
+            Map<Object, Integer> counts = new HashMap<>();
+            removed.forEach(element -> counts.merge(key.apply(element), 1, Integer::sum));
+            return elements.stream()
+                    .filter(element -> counts.merge(key.apply(element), -1, Integer::sum) < 0)
+                    .toList();
+        }
+    }
+
+    /** The leader's control of mfsmaster's chunk jobs, which depends on the progress of the recovery. */
+    public interface ChunkJobs {
+        /** Registers the placeholder chunkservers. The proxy relays nothing until this has returned. */
+        void beforeClients();
+
+        /** Returns what still delays the chunk jobs, if anything. Called only when registration has finished. */
+        Optional<String> blockerAfterRegistration();
+
+        /** Called once, when registration has finished and no blocker is left. */
+        void onRegistered();
+    }
 
     /** Changes a setting of mfsmaster. The call is retried after a failure. */
     public interface Reconfiguration {
@@ -113,13 +134,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     private record Running(
-            long startedAt,
-            RegistrationMonitor monitor,
-            DeletionVerifier verifier,
-            ChunkMonitor copies,
-            Optional<ProxyLoop> loop,
-            PortMove move,
-            Thread thread) {}
+            long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, PortMove move, Thread thread) {}
 
     private final VirtualIp virtualIp;
     private final List<ClientConnection> awaitedChunkservers;
@@ -127,15 +142,11 @@ public final class Recovery implements AutoCloseable {
     private final Registration.Expectation expectation;
     private final Pacing pacing;
     private final long outageStartNanos;
-    private final AbsentPeers absentPeers;
-    private final DeletionProtocol deletions;
     private final KnownChunkservers chunkservers;
-    private final TakeoverHistory history;
-    private final Interposer interposer;
-    private final BooleanSupplier olderCandidate;
-    private final Optional<ProxySockets> sockets;
+    private final FormerPeers formerPeers;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile Optional<ProxySockets> sockets = Optional.empty();
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
@@ -144,25 +155,17 @@ public final class Recovery implements AutoCloseable {
     private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
     private Recovery(
-            VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
-        this.interposer = interposer;
-        this.olderCandidate = () ->
-                cluster.health().voters().hasOlderCandidate(cluster.members().cluster());
+            VirtualIp virtualIp,
+            FormerPeers formerPeers,
+            KnownChunkservers chunkservers,
+            Pacing pacing,
+            Config config) {
         this.virtualIp = virtualIp;
-        this.history = cluster.history();
-        this.deletions = cluster.deletions();
-        this.chunkservers = cluster.chunkservers();
-        // The benchmarks create this file for their comparison with an unpaced registration.
-        boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
-        this.pacing = new Pacing(
-                paced ? interposer::startRegistrationTurn : _ -> {},
-                formerPeers.chunkservers().size());
+        this.formerPeers = formerPeers;
+        this.chunkservers = chunkservers;
+        this.pacing = pacing;
         this.formerClients = formerPeers.clients();
-        this.awaitedChunkservers = formerPeers.chunkservers().stream()
-                .filter(connection -> !formerPeers
-                        .lostHost()
-                        .contains(connection.client().getAddress().getHostAddress()))
-                .toList();
+        this.awaitedChunkservers = formerPeers.awaitedChunkservers();
         this.expectation = new Registration.Expectation(
                 awaitedChunkservers.size(),
                 formerPeers.lostHost(),
@@ -170,54 +173,24 @@ public final class Recovery implements AutoCloseable {
                 Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS)));
         this.outageStartNanos =
                 BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
-        this.absentPeers = new AbsentPeers(
-                Stream.concat(
-                                peers("chunkserver", awaitedChunkservers, Set.of()),
-                                peers("client", formerClients, formerPeers.lostHost()))
-                        .toList(),
-                () -> connectedPeers(config.master().ports().chunkservers()),
-                address -> AbsentPeers.mayChange(
-                        address,
-                        virtualIp.clientEndpoint().getAddress(),
-                        Host.local().addresses()));
-        this.sockets = openProxy();
-        if (sockets.isPresent()
-                && awaitedChunkservers.size() < formerPeers.chunkservers().size()) {
-            interposer.backdateStart(STARTUP_PERIOD);
-        }
-    }
-
-    private static Stream<Peer> peers(String kind, List<ClientConnection> connections, Set<String> excluded) {
-        return connections.stream()
-                .map(connection -> connection.client().getAddress().getHostAddress())
-                .filter(address -> !excluded.contains(address))
-                .map(address -> new Peer(kind, address));
-    }
-
-    /**
-     * Lists the connected clients and chunkservers. A client counts only if it has a session, because a client that the
-     * exports refuse keeps reconnecting.
-     */
-    private List<Peer> connectedPeers(int chunkserverPort) throws IOException {
-        try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
-            return Stream.concat(
-                            probe.clients().clients().stream().map(client -> new Peer("client", client.address())),
-                            TcpConnections.established(
-                                            List.of((Inet4Address)
-                                                    virtualIp.clientEndpoint().getAddress()),
-                                            Set.of(chunkserverPort))
-                                    .stream()
-                                    .map(connection -> new Peer(
-                                            "chunkserver",
-                                            connection.remote().getAddress().getHostAddress())))
-                    .toList();
-        }
     }
 
     /** Starts to listen on the client port. The connections are held until {@link #start}. */
     public static Recovery prepare(
             VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
-        return new Recovery(virtualIp, formerPeers, cluster, interposer, config);
+        // The benchmarks create this file for their comparison with an unpaced registration.
+        boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
+        var pacing = new Pacing(
+                paced ? interposer::startRegistrationTurn : _ -> {},
+                formerPeers.chunkservers().size());
+        var recovery = new Recovery(virtualIp, formerPeers, cluster.chunkservers(), pacing, config);
+        recovery.sockets = recovery.openProxy();
+        if (recovery.isProxying()
+                && recovery.awaitedChunkservers.size()
+                        < formerPeers.chunkservers().size()) {
+            interposer.backdateStart(STARTUP_PERIOD);
+        }
+        return recovery;
     }
 
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
@@ -243,13 +216,23 @@ public final class Recovery implements AutoCloseable {
         return sockets.isPresent();
     }
 
+    /** Returns the peers of the previous leader. */
+    public FormerPeers formerPeers() {
+        return formerPeers;
+    }
+
+    /** Returns the pacing of the registration, which the caller must drive. */
+    public Pacing pacing() {
+        return pacing;
+    }
+
     /** Returns an upper bound for the outage so far. It includes the replay, which can be long. */
     public Duration outage() {
         return Duration.ofNanos(BootClock.nanos() - outageStartNanos);
     }
 
     /** Starts the recovery threads for the promoted standby. Must be called only once. */
-    public void start(PreviousMaster previous, Standby promoted, MasterLauncher launcher) {
+    public void start(PreviousMaster previous, Standby promoted, MasterLauncher launcher, ChunkJobs jobs) {
         long now = BootClock.nanos();
         Path replicaDir = promoted.replica().directory();
         Runnable reload = promoted.master()::reload;
@@ -257,43 +240,14 @@ public final class Recovery implements AutoCloseable {
         notCarriedOver = previous.notCarriedOver();
         appendsPreserved = previous.appendsPreserved();
         var policy = new RecoveryPolicy(previous, now);
-        deletions.startServing(now);
-        var verifier = new DeletionVerifier(
-                virtualIp, deletions, chunkservers, new DeletionCheck(expectation.replicationTimeout(), now), closed);
-        var unverified =
-                new UnverifiedChunks(virtualIp, previous.chunks().unverified(), history.hasRecentUnverifiedChunks());
-        var copies = new ChunkMonitor(
-                virtualIp, chunkservers, placeholdersOf(promoted, launcher), olderCandidate, unverified, () -> {
-                    launcher.allowReplication(replicaDir);
-                    reload.run();
-                });
-        var monitor =
-                new RegistrationMonitor(virtualIp, expectation, verifier, chunkservers, copies::onRegistered, closed);
+        var monitor = new RegistrationMonitor(virtualIp, expectation, jobs, chunkservers, closed);
         var move = new PortMove(virtualIp, () -> launcher.allowClients(replicaDir), reload, closed);
         Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
                 opened, move::prepare, move::start, policy, pacing, monitor::progress, formerAddresses()));
         Thread polling = Workers.start("registration", () -> monitor.run(pacing));
-        Thread thread = Workers.unstarted("recovery-proxy", () -> run(copies, loop, move, polling, now));
-        running = Optional.of(new Running(now, monitor, verifier, copies, loop, move, thread));
+        Thread thread = Workers.unstarted("recovery-proxy", () -> run(jobs, loop, move, polling, now));
+        running = Optional.of(new Running(now, monitor, loop, move, thread));
         thread.start();
-        Workers.startOptional(
-                "deferred-messages",
-                Workers.Priority.INHERITED,
-                new DeferralLoop(interposer, deletions, pacing, closed)::run);
-        Workers.startOptional("poll-deletions", Workers.Priority.INHERITED, verifier::run);
-        Workers.startVirtual("unverified-chunks", () -> unverified.run(closed));
-        Workers.startVirtual("absent-peers", () -> absentPeers.run(closed));
-    }
-
-    /** Returns placeholders that outlast this recovery, because mfsmaster may run jobs until it has stopped. */
-    private Placeholders placeholdersOf(Standby promoted, MasterLauncher launcher) {
-        var chunkserverPort = new InetSocketAddress(
-                virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
-        var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
-        var _ = promoted.master()
-                .stopped()
-                .thenRun(() -> Workers.startVirtual("close-placeholders", placeholders::close));
-        return placeholders;
     }
 
     /** Returns nothing at a large site, where the list may lack the newest mounts. */
@@ -305,8 +259,8 @@ public final class Recovery implements AutoCloseable {
                         .toList();
     }
 
-    private void run(ChunkMonitor copies, Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
-        copies.start(closed);
+    private void run(ChunkJobs jobs, Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
+        jobs.beforeClients();
         try {
             Duration unsafe = MasterProbe.initialize(new InetSocketAddress(
                     virtualIp.clientEndpoint().getAddress(), virtualIp.ports().privateClients()));
@@ -467,25 +421,16 @@ public final class Recovery implements AutoCloseable {
                 : Optional.of(new ResendOutcome(failed.size(), failed, report.absentSessions()));
     }
 
-    /**
-     * Returns the problems to show to the operator. A failure of the proxy is listed for as long as this node is
-     * serving.
-     */
-    public List<Problem> problems() {
-        return Stream.of(
-                        proxyFailure
-                                .map(reason ->
-                                        "the recovery proxy failed, so appends may have been overwritten: " + reason)
-                                .map(ProblemId.RECOVERY_PROXY_FAILED::problem)
-                                .stream(),
-                        running.flatMap(current -> current.verifier().problem()).stream()
-                                .map(ProblemId.DELETIONS_UNVERIFIED::problem),
-                        running.stream().flatMap(current -> current.copies().problems().stream()),
-                        running.flatMap(current -> current.monitor().problem()).stream()
-                                .map(ProblemId.TASK_FAILED::problem),
-                        absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem))
-                .flatMap(problems -> problems)
-                .toList();
+    /** Returns the failure of the proxy, if any. It is listed for as long as this node is serving. */
+    public Optional<Problem> proxyProblem() {
+        return proxyFailure
+                .map(reason -> "the recovery proxy failed, so appends may have been overwritten: " + reason)
+                .map(ProblemId.RECOVERY_PROXY_FAILED::problem);
+    }
+
+    /** Returns the error, if any, that hides the progress of the registration. */
+    public Optional<Problem> registrationProblem() {
+        return running.flatMap(current -> current.monitor().problem()).map(ProblemId.TASK_FAILED::problem);
     }
 
     /**
@@ -505,7 +450,7 @@ public final class Recovery implements AutoCloseable {
         // A peer that has reconnected has another port.
         return Stream.concat(
                         established.stream(),
-                        AbsentPeers.without(
+                        FormerPeers.without(
                                 awaited,
                                 established,
                                 each -> List.of(each.client().getAddress(), each.port()))
@@ -556,11 +501,15 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
+    /** Ends the monitoring of the registration without waiting. {@link #close} must follow. */
+    public void cancel() {
+        closed.countDown();
+    }
+
     /** Closes all proxied connections without notifying the clients. */
     @Override
     public void close() {
-        closed.countDown();
-        deletions.stopServing();
+        cancel();
         running.ifPresentOrElse(Recovery::stop, this::releasePorts);
     }
 

@@ -40,9 +40,8 @@ final class RegistrationMonitor {
 
     private final VirtualIp virtualIp;
     private final Registration.Expectation expectation;
-    private final DeletionVerifier verifier;
+    private final Recovery.ChunkJobs jobs;
     private final KnownChunkservers known;
-    private final Runnable onFinished;
     private final Set<InetSocketAddress> askedForDisks = new HashSet<>();
     private final Set<String> diskless = ConcurrentHashMap.newKeySet();
     private final CountDownLatch closed;
@@ -57,21 +56,17 @@ final class RegistrationMonitor {
     /**
      * Creates the monitor; {@link #run} starts it.
      *
-     * @param verifier can delay replication after the registration
-     * @param onFinished called once, when neither the registration nor the verifier delays chunk replication
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
             VirtualIp virtualIp,
             Registration.Expectation expectation,
-            DeletionVerifier verifier,
+            Recovery.ChunkJobs jobs,
             KnownChunkservers known,
-            Runnable onFinished,
             CountDownLatch closed) {
         this.virtualIp = virtualIp;
         this.expectation = expectation;
-        this.verifier = verifier;
-        this.onFinished = onFinished;
+        this.jobs = jobs;
         this.known = known;
         this.closed = closed;
     }
@@ -112,14 +107,14 @@ final class RegistrationMonitor {
                 }
                 progress = registration.progress(BootClock.nanos());
                 Optional<String> blocked =
-                        progress.finished() && !replicating ? verifier.blockerAfterRegistration() : Optional.empty();
+                        progress.finished() && !replicating ? jobs.blockerAfterRegistration() : Optional.empty();
                 waitingFor = Optional.of(blocked.orElse(registration.waitingFor(BootClock.nanos())));
                 masterVersion.ifPresent(version -> pacing.onProgress(version, progress));
                 if (progress.finished() && duration.isEmpty()) {
                     finished(Duration.ofNanos(BootClock.nanos() - startedAt));
                 }
                 if (progress.finished() && !replicating && blocked.isEmpty()) {
-                    onFinished.run();
+                    jobs.onRegistered();
                     replicating = true;
                     registration.replicationAllowed(BootClock.nanos());
                 }

@@ -3,8 +3,8 @@
  * mfsmaster has learned the chunk locations and recovery is complete.
  *
  * <p>{@link org.mfsha.agent.serving.proxy.Recovery} manages one recovery and its threads:
- * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration, {@code DeletionVerifier} asks
- * the chunkservers about the previous leader's deletions, and {@code ProxyLoop} relays all connections.
+ * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration,
+ * and {@code ProxyLoop} relays all connections.
  * The decision logic is in {@link org.mfsha.moosefs.recovery}, the kernel interface is
  * {@link org.mfsha.linux.net.TransparentProxy}, and {@code docs/design/recovery.md} describes the design.
  */

@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.config.Host.AssignedAddress;
-import org.mfsha.agent.serving.proxy.AbsentPeers.Peer;
+import org.mfsha.agent.serving.AbsentPeers.Peer;
 
 /** The previous leader has the address 10.0.0.11. */
 final class AbsentPeersTest {

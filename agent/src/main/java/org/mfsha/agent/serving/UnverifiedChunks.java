@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -6,8 +6,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -17,10 +15,10 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Reports the chunk operations that a takeover could not verify, for as long as mfsmaster lacks any chunk. {@link #run}
- * needs a dedicated thread; {@link #problem} may be called by any thread.
+ * Reports the chunk operations that a takeover could not verify, for as long as mfsmaster lacks any chunk.
+ * {@link #runRound} runs on one thread; {@link #problem} may be called by any thread.
  */
-final class UnverifiedChunks {
+final class UnverifiedChunks implements LeaderTask {
     private static final Logger LOG = System.getLogger(UnverifiedChunks.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -32,7 +30,7 @@ final class UnverifiedChunks {
     private int logged;
 
     /**
-     * Creates the reporter of unverified chunk operations; {@link #run} starts it.
+     * Creates the reporter of unverified chunk operations.
      *
      * @param unverified the chunk operations for which this takeover could not learn whether they were executed
      * @param earlierUnverified whether a recent takeover also had unverified chunk operations, whose chunks may still
@@ -44,15 +42,15 @@ final class UnverifiedChunks {
         this.unverified = unverified;
     }
 
-    /**
-     * Logs the unverified chunk operations with the paths of their files.
-     *
-     * @param closed released when the node stops serving
-     */
-    void run(CountDownLatch closed) throws InterruptedException {
-        while (!unverified.isEmpty() && !log() && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-            // mfsmaster is busy or suspended.
-        }
+    @Override
+    public Duration begin() {
+        return Duration.ZERO;
+    }
+
+    /** Logs the operations with the paths of their files, and retries while mfsmaster is busy or suspended. */
+    @Override
+    public Optional<Duration> runRound() {
+        return unverified.isEmpty() || log() ? Optional.empty() : Optional.of(INTERVAL);
     }
 
     /** Returns whether all operations have been logged. */

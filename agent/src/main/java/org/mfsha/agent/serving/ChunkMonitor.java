@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
@@ -29,7 +28,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Passes each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and reports
  * missing and endangered chunks. Thread-safe.
  */
-final class ChunkMonitor {
+final class ChunkMonitor implements LeaderTask {
     /** The time that mfsmaster has for each reply. */
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
@@ -42,7 +41,7 @@ final class ChunkMonitor {
     private final Placeholders placeholders;
     private final BooleanSupplier olderCandidate;
     private final UnverifiedChunks unverified;
-    private final Recovery.Reconfiguration enableJobs;
+    private final RetryUntilDone.Attempt enableJobs;
 
     @GuardedBy("this")
     private boolean registered;
@@ -62,7 +61,7 @@ final class ChunkMonitor {
             Placeholders placeholders,
             BooleanSupplier olderCandidate,
             UnverifiedChunks unverified,
-            Recovery.Reconfiguration enableJobs) {
+            RetryUntilDone.Attempt enableJobs) {
         this.virtualIp = virtualIp;
         this.known = known;
         this.placeholders = placeholders;
@@ -71,16 +70,23 @@ final class ChunkMonitor {
         this.enableJobs = enableJobs;
     }
 
+    @Override
+    public Duration begin() {
+        return INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        pollNow();
+        return Optional.of(INTERVAL); // With a backoff, the placeholders could miss their keep-alives.
+    }
+
     /**
-     * Polls once, and then periodically until the latch is released. Call this before any client is admitted, because
-     * the end of a write makes mfsmaster run the job for that chunk (chunks.c, chunk_unlock; 4.59.2).
+     * Polls once. Call this before any client is admitted, because the end of a write makes mfsmaster run the job for
+     * that chunk (chunks.c, chunk_unlock; 4.59.2).
      */
-    void start(CountDownLatch closed) {
+    void pollNow() {
         Workers.runOptional(this::poll);
-        Workers.startPeriodic("chunk-monitor", INTERVAL, closed, () -> {
-            Workers.runOptional(this::poll);
-            return true; // With a backoff, the placeholders could miss their keep-alives.
-        });
     }
 
     /** Records that nothing else delays the chunk jobs, and polls at once. */
@@ -104,7 +110,7 @@ final class ChunkMonitor {
         // Also without placeholders, because a site without repairs would be worse off than with plain MooseFS.
         if (registered && !jobsEnabled) {
             try {
-                enableJobs.apply();
+                enableJobs.run();
                 jobsEnabled = true;
                 LOG.log(Level.INFO, "chunk replication is enabled");
             } catch (IOException e) {

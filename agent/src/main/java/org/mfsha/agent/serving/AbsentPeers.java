@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -8,18 +8,21 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.agent.serving.proxy.Recovery.FormerPeers;
+import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
@@ -30,7 +33,7 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * address while that host is the leader, and otherwise the host's. For each peer whose address may have changed, one
  * peer with an unexpected address therefore counts as its reconnection.
  */
-final class AbsentPeers {
+final class AbsentPeers implements LeaderTask {
     private static final Logger LOG = System.getLogger(AbsentPeers.class.getName());
 
     /**
@@ -43,6 +46,7 @@ final class AbsentPeers {
     /** Reporting stops after this time, because a host may have been shut down on purpose. */
     private static final Duration MAX_REPORT_DURATION = Duration.ofHours(1);
 
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_LISTED = 20;
 
     /** One connection of a {@code client} or {@code chunkserver}, with its dotted IPv4 address. */
@@ -62,6 +66,7 @@ final class AbsentPeers {
     private final List<Peer> absent;
     private final Source source;
     private final Predicate<String> mayChange;
+    private long startedAt;
     private volatile Optional<String> problem = Optional.empty();
 
     /**
@@ -76,6 +81,47 @@ final class AbsentPeers {
         this.mayChange = mayChange;
     }
 
+    /** Returns a monitor that expects the previous leader's peers, except for those on a lost host. */
+    static AbsentPeers of(FormerPeers former, VirtualIp virtualIp, int chunkserverPort) {
+        return new AbsentPeers(
+                Stream.concat(
+                                peers("chunkserver", former.awaitedChunkservers(), Set.of()),
+                                peers("client", former.clients(), former.lostHost()))
+                        .toList(),
+                () -> connectedPeers(virtualIp, chunkserverPort),
+                address -> mayChange(
+                        address,
+                        virtualIp.clientEndpoint().getAddress(),
+                        Host.local().addresses()));
+    }
+
+    private static Stream<Peer> peers(String kind, List<ClientConnection> connections, Set<String> excluded) {
+        return connections.stream()
+                .map(connection -> connection.client().getAddress().getHostAddress())
+                .filter(address -> !excluded.contains(address))
+                .map(address -> new Peer(kind, address));
+    }
+
+    /**
+     * Lists the connected clients and chunkservers. A client counts only if it has a session, because a client that the
+     * exports refuse keeps reconnecting.
+     */
+    private static List<Peer> connectedPeers(VirtualIp virtualIp, int chunkserverPort) throws IOException {
+        try (MasterProbe probe = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+            return Stream.concat(
+                            probe.clients().clients().stream().map(client -> new Peer("client", client.address())),
+                            TcpConnections.established(
+                                            List.of((Inet4Address)
+                                                    virtualIp.clientEndpoint().getAddress()),
+                                            Set.of(chunkserverPort))
+                                    .stream()
+                                    .map(connection -> new Peer(
+                                            "chunkserver",
+                                            connection.remote().getAddress().getHostAddress())))
+                    .toList();
+        }
+    }
+
     /**
      * Returns whether the peer with this address may connect to the new leader from another address. That is ruled out
      * only for another host in the virtual IP's subnet, which reaches every leader directly.
@@ -87,19 +133,23 @@ final class AbsentPeers {
                         .noneMatch(own -> own.subnetContains(peer) && own.subnetContains((Inet4Address) virtualIp));
     }
 
-    /** Polls until all peers have reconnected, the reporting period has ended, or the latch is released. */
-    void run(CountDownLatch closed) {
-        long start = BootClock.nanos();
-        try {
-            // Early polls see the clients that are reconnecting for the handover at a later one.
-            boolean anyAbsent = true;
-            while (anyAbsent && !closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                long elapsed = BootClock.nanos() - start;
-                anyAbsent = elapsed < MAX_REPORT_DURATION.toNanos() && poll(elapsed >= GRACE_PERIOD.toNanos());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    @Override
+    public Duration begin() {
+        startedAt = BootClock.nanos();
+        return INTERVAL;
+    }
+
+    /** Polls until all peers have reconnected, or the reporting period has ended. */
+    @Override
+    public Optional<Duration> runRound() {
+        // Early polls see the clients that are reconnecting for the handover at a later one.
+        long elapsed = BootClock.nanos() - startedAt;
+        boolean anyAbsent = elapsed < MAX_REPORT_DURATION.toNanos() && poll(elapsed >= GRACE_PERIOD.toNanos());
+        return anyAbsent ? Optional.of(INTERVAL) : Optional.empty();
+    }
+
+    @Override
+    public void release() {
         problem = Optional.empty();
     }
 
@@ -134,7 +184,7 @@ final class AbsentPeers {
 
     private void removeReconnected(Collection<Peer> connected) {
         absent.removeAll(Set.copyOf(connected));
-        List<Peer> additional = without(connected, expected, peer -> peer);
+        List<Peer> additional = FormerPeers.without(connected, expected, peer -> peer);
         Map<String, List<Peer>> movable = absent.stream()
                 .filter(peer -> mayChange.test(peer.address()))
                 .collect(Collectors.groupingBy(Peer::kind));
@@ -147,14 +197,5 @@ final class AbsentPeers {
 
     Optional<String> problem() {
         return problem;
-    }
-
-    /** Returns the elements that remain if each of {@code removed} takes away one with the same key. */
-    static <T> List<T> without(Collection<T> elements, Collection<T> removed, Function<T, Object> key) {
-        Map<Object, Integer> counts = new HashMap<>();
-        removed.forEach(element -> counts.merge(key.apply(element), 1, Integer::sum));
-        return elements.stream()
-                .filter(element -> counts.merge(key.apply(element), -1, Integer::sum) < 0)
-                .toList();
     }
 }

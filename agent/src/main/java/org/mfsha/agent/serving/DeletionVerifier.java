@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
@@ -27,13 +26,13 @@ import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Sends the requests of a {@link DeletionCheck} to the chunkservers. {@link #run} needs a dedicated thread; the other
+ * Sends the requests of a {@link DeletionCheck} to the chunkservers. {@link #runRound} runs on one thread; the other
  * methods may be called by any thread.
  */
-final class DeletionVerifier {
+final class DeletionVerifier implements LeaderTask {
     private static final Logger LOG = System.getLogger(DeletionVerifier.class.getName());
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
-    private static final long INTERVAL_MILLIS = 250;
+    private static final Duration INTERVAL = Duration.ofMillis(250);
 
     /**
      * The chunkservers' connections are listed only once in this many rounds. Listing them is expensive, and a
@@ -46,6 +45,7 @@ final class DeletionVerifier {
     private final KnownChunkservers known;
     private final DeletionCheck check;
     private final CountDownLatch closed;
+    private long round;
 
     /** The chunkservers that are being asked. */
     @GuardedBy("this")
@@ -55,7 +55,7 @@ final class DeletionVerifier {
     private final Set<String> failed = new HashSet<>();
 
     /**
-     * Creates the verifier of the deletions that this leader has inherited; {@link #run} starts it.
+     * Creates the verifier of the deletions that this leader has inherited.
      *
      * @param closed released when the node stops serving
      */
@@ -72,19 +72,26 @@ final class DeletionVerifier {
         this.closed = closed;
     }
 
+    @Override
+    public Duration begin() {
+        round = 0;
+        return INTERVAL;
+    }
+
     /**
      * Verifies deletions until this node stops serving. The work does not end with the recovery, because a chunkserver
      * may return late, and so may a node that has recorded further deletions.
      */
-    void run() throws InterruptedException {
-        for (long round = 0; !closed.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS); round++) {
-            if (round % ROUNDS_PER_LISTING == 0 && record.awaitsReplies()) {
-                findClosedConnections();
-            }
-            if (!record.inherited().isEmpty()) {
-                poll();
-            }
+    @Override
+    public Optional<Duration> runRound() {
+        if (round % ROUNDS_PER_LISTING == 0 && record.awaitsReplies()) {
+            findClosedConnections();
         }
+        if (!record.inherited().isEmpty()) {
+            poll();
+        }
+        round++;
+        return Optional.of(INTERVAL);
     }
 
     private void findClosedConnections() {

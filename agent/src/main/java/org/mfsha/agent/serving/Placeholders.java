@@ -1,4 +1,4 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;

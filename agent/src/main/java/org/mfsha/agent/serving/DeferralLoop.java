@@ -1,13 +1,12 @@
-package org.mfsha.agent.serving.proxy;
+package org.mfsha.agent.serving;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.serving.proxy.Pacing;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.InterposerEvent;
@@ -15,29 +14,44 @@ import org.mfsha.moosefs.recovery.Deletion;
 
 /**
  * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are
- * sent. {@link #run} needs a dedicated thread.
- *
- * @param closed released when the node stops serving
+ * sent.
  */
-record DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing, CountDownLatch closed) {
-    /** Runs until this node stops serving. */
-    void run() throws InterruptedException {
+final class DeferralLoop implements LeaderTask {
+    private final Interposer interposer;
+    private final DeletionProtocol deletions;
+    private final Pacing pacing;
+    private boolean hasWaited;
+
+    DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing) {
+        this.interposer = interposer;
+        this.deletions = deletions;
+        this.pacing = pacing;
+    }
+
+    @Override
+    public Duration begin() {
+        hasWaited = false;
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        if (hasWaited) {
+            deletions.advance(BootClock.nanos());
+        }
+        hasWaited = true;
+        Optional<Duration> pause = pacing.advance(BootClock.nanos());
+        Duration interval = deletions.advanceInterval();
+        Duration timeout = pause.filter(left -> left.compareTo(interval) < 0).orElse(interval);
+        if (deletions.isBacklogged()) {
+            return Optional.of(timeout);
+        }
         try {
-            while (closed.getCount() > 0) {
-                Optional<Duration> pause = pacing.advance(BootClock.nanos());
-                Duration interval = deletions.advanceInterval();
-                Duration timeout =
-                        pause.filter(left -> left.compareTo(interval) < 0).orElse(interval);
-                if (deletions.isBacklogged()) {
-                    boolean _ = closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
-                } else {
-                    interposer.receive(timeout).forEach(this::handle);
-                }
-                deletions.advance(BootClock.nanos());
-            }
+            interposer.receive(timeout).forEach(this::handle);
         } catch (IOException e) {
             throw new UncheckedIOException("could not receive the messages that mfsmaster sends to chunkservers", e);
         }
+        return Optional.of(Duration.ZERO);
     }
 
     private void handle(InterposerEvent event) {

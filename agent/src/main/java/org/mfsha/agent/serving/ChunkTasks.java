@@ -1,0 +1,76 @@
+package org.mfsha.agent.serving;
+
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.DeletionCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+
+/** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */
+record ChunkTasks(
+        Placeholders placeholders, ChunkMonitor monitor, DeletionVerifier verifier, UnverifiedChunks unverified)
+        implements Recovery.ChunkJobs {
+    /** Creates the tasks without starting them. The latch is released when this node stops serving. */
+    static ChunkTasks of(
+            Standby promoted, ChunkResolution resolution, ActiveMaster.Context context, CountDownLatch closed) {
+        Cluster cluster = context.cluster();
+        VirtualIp virtualIp = context.virtualIp();
+        MasterLauncher launcher = context.launcher();
+        Duration timeout = Duration.ofSeconds(context.settings().value(Key.REPLICATIONS_DELAY_SECONDS));
+        var verifier = new DeletionVerifier(
+                virtualIp,
+                cluster.deletions(),
+                cluster.chunkservers(),
+                new DeletionCheck(timeout, BootClock.nanos()),
+                closed);
+        var unverified = new UnverifiedChunks(
+                virtualIp, resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
+        var chunkserverPort = new InetSocketAddress(
+                virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
+        var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
+        var monitor = new ChunkMonitor(
+                virtualIp,
+                cluster.chunkservers(),
+                placeholders,
+                () -> cluster.health()
+                        .voters()
+                        .hasOlderCandidate(cluster.members().cluster()),
+                unverified,
+                () -> {
+                    launcher.allowReplication(promoted.replica().directory());
+                    promoted.master().reload();
+                });
+        return new ChunkTasks(placeholders, monitor, verifier, unverified);
+    }
+
+    @Override
+    public void beforeClients() {
+        monitor.pollNow();
+    }
+
+    @Override
+    public Optional<String> blockerAfterRegistration() {
+        return verifier.blockerAfterRegistration();
+    }
+
+    @Override
+    public void onRegistered() {
+        monitor.onRegistered();
+    }
+
+    Stream<Problem> problems() {
+        return Stream.concat(
+                verifier.problem().stream().map(ProblemId.DELETIONS_UNVERIFIED::problem), monitor.problems().stream());
+    }
+}
