@@ -173,8 +173,8 @@ native:
 
 # The list of sources is itself an input, so that deleting a file also triggers a build.
 build/sources: FORCE
-	@mkdir -p build
-	@printf '%s\n' $(sort $(SOURCES)) | cmp -s - $@ || printf '%s\n' $(sort $(SOURCES)) >$@
+	$(shell mkdir -p build)$(file >$@.new,$(sort $(SOURCES)))
+	@if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
 
 $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	@echo "make: compiling$(if $(wildcard build/build.log),,; the first build downloads dependencies and takes a few minutes)"
