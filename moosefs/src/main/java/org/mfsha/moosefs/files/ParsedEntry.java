@@ -17,6 +17,9 @@ import java.util.OptionalLong;
  * them. Immutable.
  */
 public final class ParsedEntry {
+    /** The position, in the result of a SNAPSHOT, of the number of objects that existed already (fs_univ_snapshot). */
+    public static final int SNAPSHOT_EXISTING_INDEX = 3;
+
     private static final int USUAL_MAX_ARGUMENTS = 9;
 
     /** The number of decimal digits that can be parsed into a long without a check for overflow. */

@@ -28,9 +28,6 @@ import org.mfsha.moosefs.wire.ReplyRecord;
 final class ChangeHistory {
     private static final long RENAME_EXCHANGE = 1;
 
-    /** The position, in the result of a snapshot, of the number of objects that existed already. */
-    private static final int EXISTING_COUNT_INDEX = 3;
-
     /**
      * @param unlinked the inode that may have moved to the trash; 0 for none
      * @param createsAnyName whether it may also have created names that its entry does not mention
@@ -88,7 +85,7 @@ final class ChangeHistory {
             case SNAPSHOT -> {
                 List<Long> counts = entry.numericResults();
                 yield entry.number(0) != 0
-                        && (counts.size() <= EXISTING_COUNT_INDEX || counts.get(EXISTING_COUNT_INDEX) > 0);
+                        && (counts.size() <= ParsedEntry.SNAPSHOT_EXISTING_INDEX || counts.get(ParsedEntry.SNAPSHOT_EXISTING_INDEX) > 0);
             }
             default -> false;
         };

@@ -35,7 +35,6 @@ public final class FreeInodeTracker implements Tracker, AutoCloseable {
     /** Positions of the counts in a SNAPSHOT result (filesystem.c, fs_univ_snapshot). */
     static final int NEW_COUNT_INDEX = 5;
 
-    static final int EXISTING_COUNT_INDEX = 3;
     private static final int REMOVED_COUNT_INDEX = 1;
 
     private static final long MIN_RESERVED = 1_000;
@@ -178,7 +177,7 @@ public final class FreeInodeTracker implements Tracker, AutoCloseable {
         }
         existing += results.get(NEW_COUNT_INDEX) - results.get(REMOVED_COUNT_INDEX);
         deleted += results.get(REMOVED_COUNT_INDEX);
-        if (isExact() && results.get(EXISTING_COUNT_INDEX) == 0) {
+        if (isExact() && results.get(ParsedEntry.SNAPSHOT_EXISTING_INDEX) == 0) {
             InodeBitmap.Cursor free = allocated.absentFrom(searchFrom);
             free.take(Math.min(results.get(NEW_COUNT_INDEX), MAX_INODE));
             allocateBelow(free.position());

@@ -48,7 +48,7 @@ public final class IssuedIds {
                     List<Long> counts = entry.numericResults();
                     if (counts.size() > FreeInodeTracker.NEW_COUNT_INDEX) {
                         highestInode += counts.get(FreeInodeTracker.NEW_COUNT_INDEX)
-                                + counts.get(FreeInodeTracker.EXISTING_COUNT_INDEX);
+                                + counts.get(ParsedEntry.SNAPSHOT_EXISTING_INDEX);
                     }
                 }
                 case RESTORE -> highestInode++; // The spare numbers cover further directories.
