@@ -43,7 +43,7 @@
     <jazzer.version>0.30.0</jazzer.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <!-- Most tests are too short to benefit from the C2 compiler. -->
-    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
+    <mfsha.test.argLine>--enable-native-access=ALL-UNNAMED -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</mfsha.test.argLine>
     <!-- Most tests spend half their time waiting, so two CPUs carry three JVMs. -->
     <forkCount>3</forkCount>
     <jacoco.argLine/>

@@ -31,6 +31,12 @@ static struct {
 static struct event events[MAX_EVENTS];
 static size_t event_count;
 
+/* A connection of the agent that mfsmaster has yet to accept at its listener for clients. */
+static struct {
+    int listener, socket;
+    uint32_t address;
+} arriving = {-1, -1, 0};
+
 /* The highest version that the release condition has ever let pass. */
 static int64_t released;
 
@@ -61,6 +67,35 @@ static void unsubscribe(int64_t standby) {
     }
 }
 
+static void set_arriving(int socket, uint32_t address) {
+    if (arriving.socket >= 0) {
+        system_close(arriving.socket);
+    }
+    arriving.socket = socket;
+    arriving.address = address;
+}
+
+void agent_set_client_listener(int fd) {
+    arriving.listener = fd;
+}
+
+/* Returns the listener at which a connection of the agent is waiting, or -1. */
+int agent_awaited_listener(void) {
+    return arriving.socket >= 0 ? arriving.listener : -1;
+}
+
+/* Like accept, for that connection. */
+int agent_accept(void) {
+    const int socket = arriving.socket;
+    if (!connection_open_as(socket, AGENT, (int64_t) arriving.address << 16)) {
+        set_arriving(-1, 0);
+        errno = ECONNABORTED;
+        return -1;
+    }
+    arriving.socket = -1;
+    return socket;
+}
+
 /* Closes all sockets, and stops using the shared memory. Nothing is released afterwards. */
 void agent_disconnect(void) {
     for (int i = 0; i < MAX_STANDBYS; i++) {
@@ -70,6 +105,8 @@ void agent_disconnect(void) {
         system_close(channel);
     }
     channel = -1;
+    set_arriving(-1, 0);
+    loans_set_channel(-1);
     control = &no_control;
     status = &no_status;
     ring = &no_ring;
@@ -99,11 +136,11 @@ static void map_pages(int control_fd, int status_fd) {
     STORE(status->end, no_status.end);
 }
 
-static bool names_standby(const struct subscription *message) {
-    return message->standby >= 0 && message->standby < MAX_STANDBYS;
+static bool names_standby(const struct agent_message *message) {
+    return message->kind == SUBSCRIPTION && message->standby >= 0 && message->standby < MAX_STANDBYS;
 }
 
-static void subscribe(const struct subscription *message, int socket) {
+static void subscribe(const struct agent_message *message, int socket) {
     unsubscribe(message->standby);
     standbys[message->standby].subscribed = true;
     standbys[message->standby].socket = socket;
@@ -118,35 +155,25 @@ static void subscribe(const struct subscription *message, int socket) {
  * that standby appears to be late until the agent passes another one. So its old socket is closed first.
  */
 static void receive_message(void) {
-    struct subscription message;
-    int fds[2];
-    union {
-        struct cmsghdr header;
-        char bytes[CMSG_SPACE(sizeof fds)];
-    } attachment;
-    struct iovec part = {&message, sizeof message};
-    struct msghdr envelope = {
-        .msg_iov = &part, .msg_iovlen = 1, .msg_control = &attachment, .msg_controllen = sizeof attachment};
+    struct agent_message message;
+    struct descriptors attached;
     if (recv(channel, &message, sizeof message, MSG_PEEK | MSG_DONTWAIT) == sizeof message && names_standby(&message)) {
         unsubscribe(message.standby);
     }
-    ssize_t length = recvmsg(channel, &envelope, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    const ssize_t length = receive_with_descriptors(channel, &message, sizeof message, &attached, 0);
+    const size_t count = length == sizeof message ? attached.count : 0;
     if (length == 0) {
         agent_disconnect();
-    }
-    if (length != sizeof message || CMSG_FIRSTHDR(&envelope) == NULL) {
-        return;
-    }
-    size_t count = (attachment.header.cmsg_len - CMSG_LEN(0)) / sizeof *fds;
-    memcpy(fds, CMSG_DATA(&attachment.header), count * sizeof *fds);
-    if (control == &no_control && count == 2) {
-        map_pages(fds[0], fds[1]);
+    } else if (count == 2 && message.kind == PAGES && control == &no_control) {
+        map_pages(attached.fds[0], attached.fds[1]);
     } else if (count == 1 && names_standby(&message)) {
-        subscribe(&message, fds[--count]);
+        subscribe(&message, attached.fds[--attached.count]);
+    } else if (count == 1 && message.kind == LOAN_CHANNEL) {
+        loans_set_channel(attached.fds[--attached.count]);
+    } else if (count == 1 && message.kind == CONNECTION) {
+        set_arriving(attached.fds[--attached.count], (uint32_t) message.address);
     }
-    while (count > 0) {
-        system_close(fds[--count]);
-    }
+    close_descriptors(&attached);
 }
 
 /* Reads one batch only, so that a flood of forged datagrams cannot stop mfsmaster. */

@@ -14,8 +14,13 @@
 #define REGISTER_CODE_OFFSET (HEADER_BYTES + 64)
 enum { NEW_SESSION = 2, RECONNECT = 3, NEW_META_SESSION = 5 };
 
-/* The shortest reply that accepts a new session. It starts with version:32 session:32. */
+/* The shortest reply that accepts a new session. It starts with version:32 session:32 metadata:64 flags:8. */
 #define NEW_SESSION_REPLY_BYTES 27
+#define SESSION_FLAGS_OFFSET 16
+
+/* CLTOMA_FUSE_TRUNCATE starts with id:32 inode:32 flags:8. With this flag, it reserves the offset of an append. */
+#define TRUNCATE_FLAGS_OFFSET (HEADER_BYTES + 8)
+#define TRUNCATE_FLAG_RESERVE 8
 
 /* MooseFS doubles the last number of a version (VERSION2INT). */
 #define VERSION(major, middle, minor) ((major) << 16 | (middle) << 8 | (minor) * 2)
@@ -57,19 +62,31 @@ static void on_registration(struct client *client, uint64_t length) {
     const uint8_t *fields = client->input + REGISTER_CODE_OFFSET;
     client->register_code = length >= MAX_REQUEST_BYTES ? fields[0] : 0;
     client->session = (uint32_t) decode(fields + 1, 4);
-    uint64_t version = decode(fields + (client->register_code == RECONNECT ? 5 : 1), 4);
-    bool understood = client->phase == UNREGISTERED && (client->register_code == 0 || is_known_client(version));
-    client->phase = understood ? REGISTERING : OPAQUE;
+    client->version = (uint32_t) decode(fields + (client->register_code == RECONNECT ? 5 : 1), 4);
+    client->phase = client->phase == UNREGISTERED ? REGISTERING : OPAQUE;
+}
+
+bool client_is_reconnection(const uint8_t request[MAX_REQUEST_BYTES]) {
+    return decode(request, 4) == CLTOMA_FUSE_REGISTER && request[REGISTER_CODE_OFFSET] == RECONNECT;
+}
+
+/* Returns whether the last bytes that mfsmaster has read were those of a registration. */
+bool client_awaits_registration(const struct client *client) {
+    return client->received == 0 && decode(client->input, 4) == CLTOMA_FUSE_REGISTER;
 }
 
 static void on_registration_reply(struct client *client, struct reply reply) {
     const uint8_t code = client->register_code;
     client->phase = UNREGISTERED;
     if (code == RECONNECT && reply.length > 0 && reply.payload[reply.length - 1] == STATUS_OK) {
-        client->phase = REGISTERED;
+        client->has_session = true;
     } else if ((code == NEW_SESSION || code == NEW_META_SESSION) && reply.length >= NEW_SESSION_REPLY_BYTES) {
         client->session = (uint32_t) decode(reply.payload + 4, 4);
-        client->phase = REGISTERED;
+        client->session_flags = reply.payload[SESSION_FLAGS_OFFSET];
+        client->has_session = true;
+    }
+    if (client->has_session) {
+        client->phase = is_known_client(client->version) ? REGISTERED : OPAQUE;
     }
 }
 
@@ -96,13 +113,18 @@ static void on_followed_request(struct client *client, uint32_t type, uint64_t l
     }
 }
 
+static bool reserves_append(const struct client *client, uint32_t type, uint64_t length) {
+    return type == CLTOMA_FUSE_TRUNCATE && length > TRUNCATE_FLAGS_OFFSET
+        && (client->input[TRUNCATE_FLAGS_OFFSET] & TRUNCATE_FLAG_RESERVE) != 0;
+}
+
 /* Handles a request whose last byte has arrived. The length includes the header. */
 static void on_request(struct client *client, uint32_t type, uint64_t length) {
     if (type == CLTOMA_FUSE_REGISTER) {
         on_registration(client, length);
     } else if (type == CLTOMA_PATH_LOOKUP) {
         client->lacks_kernel = true;
-    } else if (dependencies_is_query(type) || records_is_change(type)) {
+    } else if (dependencies_is_query(type) || records_is_change(type) || reserves_append(client, type, length)) {
         on_followed_request(client, type, length);
     }
 }
@@ -178,6 +200,9 @@ int64_t client_scan_output(struct client *client, const struct iovec *part) {
         return status->end;
     }
     record_reply(client, thread, reply);
+    if (thread->request.type == CLTOMA_FUSE_TRUNCATE && reply.length > STATUS_REPLY_BYTES) {
+        loans_report_append(client->session, thread->request.inode);
+    }
     const int64_t version = dependencies_of_reply(&thread->request, reply);
     thread->request.type = 0;
     return version;

@@ -35,10 +35,20 @@ struct connection *connection_find(int fd) {
 }
 
 /* Starts to track a connection that mfsmaster has just accepted, and returns whether that is possible. */
+bool connection_open_as(int fd, enum role role, int64_t peer) {
+    if (fd >= MAX_DESCRIPTORS) {
+        return false;
+    }
+    int64_t now = clock_nanos(CLOCK_BOOTTIME);
+    connections[fd] = (struct connection) {.role = role, .fd = fd, .active_at = now, .written_at = now, .peer = peer};
+    return true;
+}
+
+/* Like connection_open_as, for a TCP connection, whose port determines its role. */
 bool connection_open(int fd) {
     struct sockaddr_in local = {0}, peer = {0};
     socklen_t local_length = sizeof local, peer_length = sizeof peer;
-    if (fd >= MAX_DESCRIPTORS || getsockname(fd, (struct sockaddr *) &local, &local_length) < 0) {
+    if (getsockname(fd, (struct sockaddr *) &local, &local_length) < 0) {
         return false;
     }
     getpeername(fd, (struct sockaddr *) &peer, &peer_length); /* The peer stays 0 if it has sent a reset. */
@@ -47,13 +57,8 @@ bool connection_open(int fd) {
         role = METALOGGER;
     } else if (ntohs(local.sin_port) == control->chunkserver_port) {
         role = CHUNKSERVER;
-    } else if (ntohs(peer.sin_port) == control->agent_port) {
-        role = AGENT;
     }
-    int64_t now = clock_nanos(CLOCK_BOOTTIME);
-    connections[fd] = (struct connection) {.role = role, .fd = fd, .active_at = now, .written_at = now};
-    connections[fd].peer = (int64_t) ntohl(peer.sin_addr.s_addr) << 16 | ntohs(peer.sin_port);
-    return true;
+    return connection_open_as(fd, role, (int64_t) ntohl(peer.sin_addr.s_addr) << 16 | ntohs(peer.sin_port));
 }
 
 /* Forgets a connection. Must be called before its descriptor is closed. */
@@ -73,11 +78,17 @@ static void add_mark(struct connection *connection, int64_t offered, int64_t ver
     connection->marks[connection->mark_count - 1].version = version;
 }
 
-static int64_t needed_version(struct connection *connection, const struct iovec *part) {
-    if (connection->role == CLIENT) {
-        return client_scan_output(&connection->client, part);
+/* Handles a new message that ends at an offset, and returns the version that must be released before it is sent. */
+static int64_t scan_message(struct connection *connection, const struct iovec *part, int64_t end) {
+    if (connection->role != CLIENT) {
+        return connection->role == AGENT ? 0 : status->end;
     }
-    return connection->role == AGENT ? 0 : status->end;
+    const bool had_session = connection->client.has_session;
+    const int64_t version = client_scan_output(&connection->client, part);
+    if (connection->client.has_session && !had_session) {
+        loans_on_session(connection, end);
+    }
+    return version;
 }
 
 /* Marks the messages that are offered for the first time, and returns the offset at which the last message ends. */
@@ -88,7 +99,7 @@ static int64_t mark_new_output(
     int64_t offset = connection->sent;
     for (int i = 0; i < count; i++) {
         if ((offset += (int64_t) parts[i].iov_len) > marked) {
-            int64_t version = needed_version(connection, &parts[i]);
+            int64_t version = scan_message(connection, &parts[i], offset);
             add_mark(connection, offset, version <= clearance->version ? 0 : version, clearance->now);
         }
     }
@@ -147,6 +158,7 @@ static bool flush_own(struct connection *connection) {
         if (sent < 0) {
             return false;
         }
+        connection->loan.to_client += sent;
         connection->own_length -= (size_t) sent;
         memmove(connection->own, connection->own + sent, connection->own_length);
     }
@@ -206,6 +218,7 @@ static bool is_registration_reply(const struct connection *connection, const str
 /* Accounts for bytes of mfsmaster's output that were sent, and returns how many parts they complete. */
 static int advance(struct connection *connection, const struct iovec *parts, int count, ssize_t left) {
     connection->sent += left;
+    connection->loan.to_client += left;
     int done = 0;
     for (; done < count && (size_t) left >= parts[done].iov_len; left -= (ssize_t) parts[done++].iov_len) {
         connection->registered = connection->registered || is_registration_reply(connection, &parts[done]);
@@ -328,6 +341,8 @@ ssize_t connection_write(struct connection *connection, const struct iovec *part
     int done = 0;
     if (cleared > 0 && !clearance.has_lease) {
         connection->wait = FOR_AGENT; /* The output was cleared earlier, but could not be sent then. */
+    } else if (cleared > 0 && clearance.now < connection->loan.paused_until) {
+        connection->wait = FOR_AGENT; /* The proxy is about to offer the socket again. */
     } else if (cleared > 0) {
         changelog_flush(connection->role == CLIENT ? clearance.version : INT64_MAX);
         done =

@@ -6,6 +6,7 @@
 #undef _FORTIFY_SOURCE /* With this macro, the headers would define some of these functions. */
 #include "interposer.h"
 
+#include <netinet/in.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/time.h>
@@ -42,7 +43,7 @@ static struct connection *connection_of(int fd) {
     return active ? connection_find(fd) : NULL;
 }
 
-/* mfsmaster listens for metaloggers, chunkservers and clients. */
+/* mfsmaster listens for metaloggers, chunkservers and clients, in this order (init.h, 3.0.117 to 4.59.2). */
 static int missing_listeners = 3;
 
 /* mfsmaster's clock lags by CLOCK_LAG until this time, on CLOCK_BOOTTIME; see gettimeofday. */
@@ -51,8 +52,9 @@ static int64_t lags_until;
 #define CLOCK_LAG (100 * MILLISECOND)
 
 EXPORTED int listen(int fd, int backlog) {
-    if (active && missing_listeners > 0) {
-        missing_listeners--;
+    if (active && missing_listeners > 0 && --missing_listeners == 0) {
+        agent_set_client_listener(fd);
+        backlog = CLIENT_BACKLOG;
     }
     return (int) syscall(SYS_listen, (long) fd, (long) backlog);
 }
@@ -84,14 +86,33 @@ EXPORTED int gettimeofday(struct timeval *result, void *zone __attribute__((unus
     return 0;
 }
 
+/* mfsmaster never passes an address, but calls getpeername (sockets.c, streamaccept; matoclserv.c). */
 EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {
-    int fd = (int) syscall(SYS_accept4, (long) listener, address, length, 0L);
-    if (active && fd >= 0 && !connection_open(fd)) {
+    if (!active) {
+        return (int) syscall(SYS_accept4, (long) listener, address, length, 0L);
+    }
+    if (listener >= 0 && listener == agent_awaited_listener()) {
+        return agent_accept();
+    }
+    int fd = admission_accept(listener, address.__sockaddr__, length);
+    if (fd >= 0 && !connection_open(fd)) {
         system_close(fd); /* Its output could not be held. */
         errno = ECONNABORTED;
         return -1;
     }
     return fd;
+}
+
+/* The agent can join a session only from that session's address (matoclserv.c, REGISTER_RECONNECT). */
+EXPORTED int getpeername(int fd, __SOCKADDR_ARG address, socklen_t *length) {
+    const struct connection *connection = connection_of(fd);
+    if (connection == NULL || connection->role != AGENT) {
+        return (int) syscall(SYS_getpeername, (long) fd, address, length);
+    }
+    const struct sockaddr_in peer = {.sin_family = AF_INET, .sin_addr = {htonl((uint32_t) (connection->peer >> 16))}};
+    memcpy(address.__sockaddr__, &peer, *length < sizeof peer ? *length : sizeof peer);
+    *length = sizeof peer;
+    return 0;
 }
 
 EXPORTED int close(int fd) {
@@ -111,13 +132,21 @@ EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
 }
 
 EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
+    struct connection *connection = connection_of(fd);
+    if (connection != NULL && connection->loan.state == DUE) {
+        errno = EAGAIN; /* During a long operation, mfsmaster reads without polling (matoclserv_keep_alive). */
+        return -1;
+    }
     ssize_t length = syscall(SYS_read, (long) fd, buffer, capacity);
-    struct connection *connection = length > 0 ? connection_of(fd) : NULL;
-    if (connection != NULL && connection->role == CHUNKSERVER) {
+    if (connection == NULL || length <= 0) {
+        return length;
+    }
+    connection->loan.to_master += length;
+    if (connection->role == CHUNKSERVER) {
         chunkserver_scan_input(connection, buffer, (size_t) length);
-    } else if (connection != NULL && connection->role == CLIENT) {
+    } else if (connection->role == CLIENT) {
         client_scan_input(&connection->client, buffer, (size_t) length);
-    } else if (connection != NULL && connection->role == METALOGGER) {
+    } else if (connection->role == METALOGGER) {
         records_scan_input(&connection->metalogger, buffer, (size_t) length);
     }
     return length;

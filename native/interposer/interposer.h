@@ -6,12 +6,14 @@
  * hooks.c         the functions of the C library that are replaced
  * changelog.c     receives each entry that mfsmaster writes, and entry.c parses it
  * agent.c         communicates with the agent, receives the acknowledgements, and computes what may be released
+ * admission.c     skips the new connections whose mounts have given up
  * connection.c    holds the output of one connection
  * client.c        pairs the replies to a client with their requests
  * dependencies.c  determines the entries for which the reply to a query waits
  * early_opens.c   determines whether an open for reading waits for its own entry
  * records.c       records the replies to changes of names, for the next leader
  * chunkserver.c   defers single messages to a chunkserver until the agent releases them
+ * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
  *
  * The library runs only on mfsmaster's single thread, and all its memory is static. It makes system calls directly,
@@ -23,6 +25,7 @@
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
+#include "descriptors.h"
 #include "shared.h"
 
 #include <endian.h>
@@ -67,6 +70,7 @@ enum {
     CLTOMA_FUSE_APPEND_SLICE = 438,
     CLTOMA_FUSE_UNDEL = 458,
     CLTOMA_FUSE_PURGE = 460,
+    CLTOMA_FUSE_TRUNCATE = 464,
     CLTOMA_FUSE_SNAPSHOT = 468,
     CLTOMA_FUSE_GETXATTR = 478,
     CLTOMA_FUSE_CREATE = 482,
@@ -156,8 +160,11 @@ struct thread {
 /* Used by client.c. */
 struct client {
     enum { UNREGISTERED, REGISTERING, REGISTERED, OPAQUE } phase;
-    uint32_t session; /* valid while REGISTERED */
+    bool has_session; /* whether mfsmaster has accepted the registration that the next four fields describe */
+    uint32_t session;
+    uint32_t version;
     uint8_t register_code;
+    uint8_t session_flags; /* 0 after a reconnection, whose reply has none */
 
     /* The client is libmfsio, which can repeat its own last change, so that a record would give a false success. */
     bool lacks_kernel;
@@ -192,6 +199,15 @@ struct entry {
     uint64_t fields[MAX_FIELDS]; /* the arguments, and then the result; NO_NUMBER for a name or a missing result */
 };
 
+/* Used by loans.c. */
+struct loan {
+    enum { DIRECT, DUE, LENT } state; /* no input is read while the loan is DUE */
+    int64_t reply_end;                /* the offset up to which the output is sent before the socket is lent */
+    int64_t id;                       /* never reused; its remainder by MAX_DESCRIPTORS is the descriptor */
+    int64_t to_master, to_client;     /* the bytes that were read and written since the state has changed */
+    int64_t paused_until;             /* mfsmaster's output is held until this time */
+};
+
 /* A connection that mfsmaster has accepted. Offsets count the bytes of mfsmaster's output since then. */
 struct connection {
     enum role role;
@@ -206,6 +222,8 @@ struct connection {
     int position;
     int64_t round;
     int64_t active_at;
+
+    struct loan loan;
 
     /* The unsent rest of a message that the library sends itself. */
     size_t own_length;
@@ -247,6 +265,9 @@ void agent_receive(const struct pollfd *set, nfds_t count);
 struct clearance agent_clearance(void);
 bool agent_report(struct event event);
 void agent_flush_events(void);
+void agent_set_client_listener(int fd);
+int agent_awaited_listener(void);
+int agent_accept(void);
 
 /* changelog.c */
 FILE *changelog_open(const char *name);
@@ -256,7 +277,13 @@ void changelog_flush(int64_t version);
 /* entry.c */
 bool entry_parse(const char *line, size_t length, struct entry *entry);
 
+/* admission.c. The kernel limits the backlog to net.core.somaxconn, which has this default since Linux 5.4. */
+#define CLIENT_BACKLOG 4096
+int admission_accept(int listener, struct sockaddr *address, socklen_t *length);
+
 /* client.c */
+bool client_is_reconnection(const uint8_t request[MAX_REQUEST_BYTES]);
+bool client_awaits_registration(const struct client *client);
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length);
 int64_t client_scan_output(struct client *client, const struct iovec *part);
 
@@ -282,6 +309,7 @@ void records_list_unsent(struct metalogger *metalogger, struct iovec parts[2]);
 /* connection.c */
 struct connection *connection_find(int fd);
 bool connection_open(int fd);
+bool connection_open_as(int fd, enum role role, int64_t peer);
 void connection_close(struct connection *connection);
 ssize_t connection_write(struct connection *connection, const struct iovec *parts, int count);
 ssize_t connection_write_entries(struct connection *connection, const struct iovec *parts, int count);
@@ -294,6 +322,14 @@ bool chunkserver_defer(struct connection *connection, const struct iovec *part);
 bool chunkserver_has_deferred(const struct connection *connection);
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);
 void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length);
+
+/* loans.c */
+void loans_set_channel(int fd);
+void loans_on_session(struct connection *connection, int64_t reply_end);
+void loans_report_append(uint32_t session, uint32_t inode);
+void loans_lend(struct connection *connection, const struct clearance *clearance);
+struct pollfd loans_descriptor(void);
+void loans_receive(int64_t now);
 
 /* main_loop.c */
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);

@@ -30,8 +30,11 @@
  */
 #define READING_TIME (20 * MILLISECOND)
 
+/* The positions of the library's own descriptors, which follow those of mfsmaster. */
+enum { PARKING_POSITION, LOANS_POSITION, AGENT_POSITION };
+
 /* The descriptors that are passed to the kernel, and for those of mfsmaster their positions in its own set. */
-static struct pollfd polled[MAX_DESCRIPTORS + 1 + AGENT_DESCRIPTORS];
+static struct pollfd polled[MAX_DESCRIPTORS + AGENT_POSITION + AGENT_DESCRIPTORS];
 static int positions[MAX_DESCRIPTORS];
 
 /* The connections whose output is held. */
@@ -178,7 +181,10 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
                 events &= ~POLLOUT; /* The socket is writable, so the kernel would not wait at all. */
                 held[held_count++] = connection;
             }
-            if (signal_at != 0 && connection->role == CLIENT) {
+            if (connection->loan.state == DUE) {
+                loans_lend(connection, &clearance);
+            }
+            if (connection->loan.state == DUE || (signal_at != 0 && connection->role == CLIENT)) {
                 events &= ~POLLIN;
             }
             if (update_parking(connection, events, clearance.now)) {
@@ -204,22 +210,29 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
         timeout_millis = LOCKED_TIMEOUT_MILLIS;
     }
     struct pollfd *own = &polled[polled_count];
-    own[0] = (struct pollfd) {parking, POLLIN, 0};
-    nfds_t agent_count = agent_list_descriptors(own + 1);
-    if (system_poll(polled, polled_count + 1 + agent_count, timeout_millis) < 0) {
+    own[PARKING_POSITION] = (struct pollfd) {parking, POLLIN, 0};
+    own[LOANS_POSITION] = loans_descriptor();
+    nfds_t agent_count = agent_list_descriptors(own + AGENT_POSITION);
+    if (system_poll(polled, polled_count + AGENT_POSITION + agent_count, timeout_millis) < 0) {
         return -1;
     }
-    agent_receive(own + 1, agent_count);
+    agent_receive(own + AGENT_POSITION, agent_count);
 
     clearance = agent_clearance();
     received_at = clearance.now;
+    if (own[LOANS_POSITION].revents != 0) {
+        loans_receive(clearance.now);
+    }
     if (signals->revents != 0 && signal_at == 0) {
         signal_at = clearance.now;
         return 0; /* The events remain pending. */
     }
     signal_at = signals->fd < 0 ? signal_at : 0;
-    int ready = own[0].revents != 0 ? wake_parked(set, clearance.now) : 0;
+    int ready = own[PARKING_POSITION].revents != 0 ? wake_parked(set, clearance.now) : 0;
     for (nfds_t i = 0; i < polled_count; i++) {
+        if (polled[i].fd >= 0 && polled[i].fd == agent_awaited_listener()) {
+            polled[i].revents |= POLLIN;
+        }
         if (polled[i].revents != 0) {
             struct connection *connection = connection_find(polled[i].fd);
             if (connection != NULL) {

@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_4"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_5"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -47,10 +47,16 @@ struct control {
 
     int64_t early_opens; /* not 0 if a takeover by any candidate presumes the opens that early_opens.c lets pass */
 
+    /*
+     * 0 if no socket is to be lent. Otherwise the proxy keeps advancing this time. If it passes, the proxy counts as
+     * frozen, and new clients are served directly.
+     */
+    int64_t proxy_until;
+    int64_t reports_appends; /* not 0 if the proxy needs LOAN_APPENDED */
+
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
     int64_t chunkserver_port; /* connections to any port but these two are those of clients */
-    int64_t agent_port;       /* the source port of the agent's own connections, which wait for no standby */
 };
 
 /* Written by the interposer. The agent uses these values only as numbers, and never as sizes or indexes. */
@@ -62,6 +68,7 @@ struct status {
     int64_t held_since;                /* the time since which the oldest held reply has waited; 0 if none is held */
     int64_t waited;                    /* the total time for which replies have waited */
     int64_t waits;                     /* the number of those waits */
+    int64_t lost_reports;              /* the number of LOAN_BYPASSED and LOAN_APPENDED that could not be sent */
 };
 
 #define REPLY_RECORD 0x6d667231 /* "mfr1", far from MooseFS's types of messages */
@@ -89,15 +96,36 @@ struct status_page {
     struct ring ring;
 };
 
-/*
- * A message from the agent. The first one carries the descriptors of the two pages, and its content is ignored. Each
- * further one carries a UDP socket on which a standby's acknowledgements arrive, and replaces the standby's last one.
- * A message without a descriptor only wakes mfsmaster.
- */
-struct subscription {
+/* The kinds of messages from the agent, by the descriptors that they carry. Any other message only wakes mfsmaster. */
+enum {
+    PAGES = 1,        /* the control page and the status page; this is the first message */
+    SUBSCRIPTION = 2, /* a UDP socket for a standby's acknowledgements, which replaces the standby's last one */
+    LOAN_CHANNEL = 3, /* the socket for loan_message */
+    CONNECTION = 4,   /* a socket that mfsmaster is to accept as a client, and whose replies wait for no standby */
+};
+
+struct agent_message {
+    int64_t kind;
+
+    /* For SUBSCRIPTION. */
     int64_t standby; /* from 0 to MAX_STANDBYS - 1 */
     int64_t generation;
     uint64_t key[2];
+
+    int64_t address; /* for CONNECTION: the IPv4 address that mfsmaster sees as its peer */
+};
+
+/* The proxy sends LOAN_OFFERED, with the client's socket. LoanEvent.java describes the interposer's messages. */
+enum { LOAN_LENT = 1, LOAN_DECLINED = 2, LOAN_BYPASSED = 3, LOAN_APPENDED = 4, LOAN_OFFERED = 5 };
+
+/* LoanChannel.java reads this as an array of 64-bit numbers. */
+struct loan_message {
+    int64_t kind;
+    int64_t id;
+    int64_t session;
+    int64_t peer, register_code, client_version, session_flags; /* for LOAN_LENT */
+    int64_t inode;                                              /* for LOAN_APPENDED */
+    int64_t to_master, to_client;                               /* for LOAN_OFFERED: the bytes on the socket pair */
 };
 
 /* InterposerEvent.java describes the events. */

@@ -5,6 +5,8 @@
 #define _GNU_SOURCE
 #include "synchronous.h"
 
+#include "../interposer/descriptors.h"
+
 #include <fcntl.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -16,6 +18,9 @@
 
 /* A wrapper script and each program that it runs connect too. */
 #define BACKLOG 128
+
+/* Room for about 5,000 messages in each direction. Without CAP_NET_ADMIN on the host, the kernel's default stays. */
+#define LOAN_CHANNEL_BYTES (2 << 20)
 
 /* Interposer.java reads this as an array of 64-bit numbers. */
 struct observation {
@@ -94,8 +99,7 @@ static bool listen_at(struct link *link, const char *directory, const char *name
 }
 
 /* Initializes a block of control_size() bytes, creates the pages, and listens at a new socket in the directory. */
-int control_open(
-    struct link *link, const char *directory, const char *name, int metaloggers, int chunkservers, int agent) {
+int control_open(struct link *link, const char *directory, const char *name, int metaloggers, int chunkservers) {
     *link = (struct link) {.listener = -1, .channel = -1, .page_fds = {-1, -1}};
     link->control = create_page(&link->page_fds[0], sizeof *link->control, PROT_READ | PROT_WRITE, F_SEAL_FUTURE_WRITE);
     link->status =
@@ -106,24 +110,11 @@ int control_open(
     }
     link->control->metalogger_port = metaloggers;
     link->control->chunkserver_port = chunkservers;
-    link->control->agent_port = agent;
     return 0;
 }
 
-static int send_descriptors(struct link *link, struct subscription message, const int *fds, size_t count) {
-    union {
-        struct cmsghdr header;
-        char bytes[CMSG_SPACE(sizeof link->page_fds)];
-    } attachment = {0};
-    attachment.header =
-        (struct cmsghdr) {.cmsg_len = CMSG_LEN(count * sizeof *fds), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
-    memcpy(CMSG_DATA(&attachment.header), fds, count * sizeof *fds);
-    struct iovec part = {&message, sizeof message};
-    struct msghdr envelope = {.msg_iov = &part,
-        .msg_iovlen = 1,
-        .msg_control = &attachment,
-        .msg_controllen = CMSG_SPACE(count * sizeof *fds)};
-    return sendmsg(link->channel, &envelope, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -1 : 0;
+static int send_descriptors(struct link *link, struct agent_message message, const int *fds, size_t count) {
+    return send_with_descriptors(link->channel, &message, sizeof message, fds, count);
 }
 
 /* Returns whether the process has opened the connection, and has not executed another program since then. */
@@ -152,7 +143,7 @@ int control_attach(struct link *link, int64_t pid) {
     if (errno != EAGAIN || link->channel < 0) {
         return errno == EAGAIN ? 0 : -1;
     }
-    return send_descriptors(link, (struct subscription) {0}, link->page_fds, 2) < 0 ? -1 : 1;
+    return send_descriptors(link, (struct agent_message) {.kind = PAGES}, link->page_fds, 2) < 0 ? -1 : 1;
 }
 
 int control_set_lease(struct link *link, int64_t until) {
@@ -196,6 +187,42 @@ int control_backdate_start(struct link *link, int64_t seconds) {
 int control_allow_early_opens(struct link *link, int64_t allowed) {
     STORE(link->control->early_opens, allowed);
     return 0;
+}
+
+/* Passes one end of a new socket pair to the interposer, and returns the other. */
+static int share_pair(struct link *link, int type, struct agent_message message) {
+    int pair[2];
+    if (socketpair(AF_UNIX, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0) {
+        return -1;
+    }
+    for (int i = 0; i < 2 && message.kind == LOAN_CHANNEL; i++) {
+        setsockopt(pair[i], SOL_SOCKET, SO_SNDBUFFORCE, &(int) {LOAN_CHANNEL_BYTES}, sizeof(int));
+    }
+    if (send_descriptors(link, message, &pair[1], 1) < 0) {
+        close_if_open(&pair[0]);
+    }
+    close_if_open(&pair[1]);
+    return pair[0];
+}
+
+/* Returns the socket for the functions of borrower.c. */
+int control_open_loans(struct link *link) {
+    return share_pair(link, SOCK_SEQPACKET, (struct agent_message) {.kind = LOAN_CHANNEL});
+}
+
+/* Returns a connection that mfsmaster takes for one of a client with this IPv4 address. */
+int control_connect_as(struct link *link, int64_t address) {
+    return share_pair(link, SOCK_STREAM, (struct agent_message) {.kind = CONNECTION, .address = address});
+}
+
+int control_lend(struct link *link, int64_t proxy_until, int64_t reports_appends) {
+    STORE(link->control->reports_appends, reports_appends);
+    STORE(link->control->proxy_until, proxy_until);
+    return 0;
+}
+
+int control_has_lost_reports(const struct link *link) {
+    return LOAD(link->status->lost_reports) != 0;
 }
 
 int64_t control_records_size(void) {
@@ -251,7 +278,7 @@ int control_receive(struct link *link, struct event events[MAX_EVENTS]) {
  */
 int control_subscribe(
     struct link *link, int64_t standby, int local_address, int local_port, int address, int port, const uint64_t *key) {
-    struct subscription message = {standby, link->control->generations[standby], {key[0], key[1]}};
+    struct agent_message message = {SUBSCRIPTION, standby, link->control->generations[standby], {key[0], key[1]}, 0};
     int fd = udp_connect(make_sockaddr(local_address, local_port), make_sockaddr(address, port));
     int result = fd < 0 ? -1 : send_descriptors(link, message, &fd, 1);
     close_if_open(&fd);

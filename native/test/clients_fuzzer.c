@@ -20,10 +20,18 @@ struct ring *ring = &(struct ring) {0};
 enum step { REQUEST, REPLY, ENTRY, RAW_INPUT, RAW_OUTPUT, RAW_LINE, STEP_KINDS };
 
 struct result {
+    uint64_t appends;
     int64_t needed[MAX_STEPS];
     struct reply_record records[MAX_STEPS];
     bool is_recorded[MAX_STEPS]; /* by entry */
 };
+
+/* A hash of the reported appends. */
+static uint64_t appends;
+
+void loans_report_append(uint32_t session, uint32_t inode) {
+    appends = 31 * appends + ((uint64_t) session << 32 | inode) + 1;
+}
 
 /* Returns the bytes of a step in a block of their exact size, so that the sanitizer notices each access beyond it. */
 static struct iovec expand(enum step step, const uint8_t *bytes, size_t length) {
@@ -96,7 +104,7 @@ static void reset(void) {
     barrier = last_change = first_version = 0;
     created_inode = NO_NUMBER;
     early_opens_reset();
-    ring->count = 0;
+    ring->count = appends = 0;
     status->end = FIRST_VERSION;
 }
 
@@ -119,6 +127,7 @@ static void run(const uint8_t *input, const uint8_t *end, bool is_split, struct 
         CHECK(!was_opaque || client.phase == OPAQUE);
         free(part.iov_base);
     }
+    result->appends = appends;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {

@@ -30,6 +30,7 @@ static int read_test_clock(clockid_t clock __attribute__((unused)), struct times
 #define MAX_MESSAGES 2048
 #define STREAM_BYTES (1 << 21)
 #define UNLIMITED (SIZE_MAX / 2)
+#define CLAIMED_ADDRESS 0xc0a80709 /* of the agent's connections */
 
 /* A connection: mfsmaster's output, and the socket at the other end. */
 static struct peer {
@@ -69,6 +70,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
     return length;
 }
 
+#include "../interposer/admission.c"
 #include "../interposer/agent.c"
 #include "../interposer/changelog.c"
 #include "../interposer/chunkserver.c"
@@ -76,6 +78,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #include "../interposer/dependencies.c"
 #include "../interposer/early_opens.c"
 #include "../interposer/entry.c"
+#include "../interposer/loans.c"
 #include "../interposer/main_loop.c"
 #include "../interposer/records.c"
 #define system_writev limited_writev
@@ -86,7 +89,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 #undef send
 
 static struct link agent;
-static int listeners[CHUNKSERVER + 1]; /* by role; that of AGENT is the socket from which the agent connects */
+static int listeners[CHUNKSERVER + 1]; /* by role; that of AGENT is unused */
 static int standby_sockets[2];
 static uint64_t standby_keys[2][2];
 static FILE *entries;
@@ -131,7 +134,8 @@ static void write_output(struct peer *peer) {
             }
         }
         ssize_t length = count == 0 ? -1 : writev(peer->fd, parts, count);
-        CHECK(count == 0 || length > 0 || (length < 0 && (errno == EAGAIN || errno == ETIMEDOUT)));
+        const bool is_expected = errno == EAGAIN || errno == ETIMEDOUT || errno == EPIPE || errno == ECONNRESET;
+        CHECK(count == 0 || length > 0 || (length < 0 && is_expected));
         peer->error = count > 0 && length < 0 && errno != EAGAIN ? errno : 0;
         if (length < 0 || (peer->written += (size_t) length) < offset) {
             return;
@@ -214,11 +218,12 @@ static void start_unattached(void) {
     char directory[] = "/tmp/mfsha-interposer-XXXXXX", path[64];
     for (int role = METALOGGER; role <= CHUNKSERVER; role++) {
         listeners[role] = bound_socket(SOCK_STREAM);
-        CHECK(role == AGENT || listen(listeners[role], MAX_PEERS) == 0);
+        CHECK(listen(listeners[role], MAX_PEERS) == 0);
     }
     CHECK(mkdtemp(directory) != NULL);
-    int result = control_open(&agent, directory, "socket", port_of(listeners[METALOGGER]),
-        port_of(listeners[CHUNKSERVER]), port_of(listeners[AGENT]));
+    agent_set_client_listener(listeners[CLIENT]);
+    int result =
+        control_open(&agent, directory, "socket", port_of(listeners[METALOGGER]), port_of(listeners[CHUNKSERVER]));
     snprintf(path, sizeof path, "%s/socket", directory);
     CHECK(result == 0 && setenv(CHANNEL_VARIABLE, path, 1) == 0);
     active = agent_connect();
@@ -237,21 +242,33 @@ static void attach(void) {
     subscribe_standby(1);
 }
 
-static struct peer *accept_peer(enum role role) {
-    const int on = 1, listener = listeners[role == AGENT ? CLIENT : role];
+/* Connects a new TCP socket, and lets mfsmaster accept it. */
+static struct peer accept_from(int remote, enum role role) {
+    const int on = 1, listener = listeners[role];
     const struct linger reset = {1, 0}; /* so that the fuzzer does not use up the ports */
-    int remote = role == AGENT ? listeners[AGENT] : socket(AF_INET, SOCK_STREAM, 0);
     connect_to(remote, port_of(listener));
     int fd = accept(listener, (struct sockaddr *) NULL, NULL);
     CHECK(fcntl(fd, F_SETFL, O_NONBLOCK) == 0 && setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0);
     CHECK(setsockopt(remote, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0);
-    CHECK(setsockopt(remote, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0 && peer_count < MAX_PEERS);
-    peers[peer_count] = (struct peer) {.fd = fd, .remote = remote, .space = UNLIMITED};
+    CHECK(setsockopt(remote, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0);
+    return (struct peer) {.fd = fd, .remote = remote, .space = UNLIMITED};
+}
+
+static struct peer accept_agent(void) {
+    const int remote = control_connect_as(&agent, CLAIMED_ADDRESS);
+    CHECK(remote >= 0 && turn() > 0 && agent_awaited_listener() == listeners[CLIENT]);
+    const int fd = accept(listeners[CLIENT], (struct sockaddr *) NULL, NULL);
+    return (struct peer) {.fd = fd, .remote = remote, .space = UNLIMITED};
+}
+
+static inline struct peer *accept_peer(enum role role) {
+    CHECK(peer_count < MAX_PEERS);
+    peers[peer_count] = role == AGENT ? accept_agent() : accept_from(socket(AF_INET, SOCK_STREAM, 0), role);
     return &peers[peer_count++];
 }
 
 /* Receives everything that has been sent to a peer, and returns its length. */
-static size_t receive_all(struct peer *peer, uint8_t *bytes) {
+static inline size_t receive_all(struct peer *peer, uint8_t *bytes) {
     size_t length = peer->unread;
     CHECK(length == 0 || recv(peer->remote, bytes, length, MSG_WAITALL) == (ssize_t) length);
     peer->unread = 0;
@@ -292,6 +309,23 @@ static inline void enqueue(struct peer *peer, const char *name, uint64_t chunk, 
     CHECK(peer->message_count < MAX_MESSAGES && end < STREAM_BYTES / 2);
     end += encode_message(outputs[peer - peers] + end, name, chunk, version, original);
     peer->ends[peer->message_count++] = end;
+}
+
+/* Returns the interposer and the fixture to their initial state. There must be two peers. */
+static inline void reset(void) {
+    for (int i = 0; i < 2; i++) {
+        CHECK(close(peers[i].remote) == 0 && close(peers[i].fd) == 0 && close(standby_sockets[i]) == 0);
+    }
+    for (int role = METALOGGER; role <= CHUNKSERVER; role++) {
+        CHECK(close(listeners[role]) == 0);
+    }
+    CHECK(fclose(entries) == 0 && munmap((void *) control, sizeof *control) == 0);
+    CHECK(munmap(status, sizeof(struct status_page)) == 0);
+    deactivate();
+    control_close(&agent);
+    changelog.scanner = (struct scanner) {0};
+    released = deletion_count = peer_count = 0;
+    event_count = 0;
 }
 
 #endif

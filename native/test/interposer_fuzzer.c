@@ -234,23 +234,6 @@ static void deliver_everything(void) {
     }
 }
 
-/* Returns the interposer and the fixture to their initial state. */
-static void reset(void) {
-    for (int i = 0; i < 2; i++) {
-        CHECK(close(peers[i].remote) == 0 && close(peers[i].fd) == 0 && close(standby_sockets[i]) == 0);
-    }
-    for (int role = METALOGGER; role <= CHUNKSERVER; role++) {
-        CHECK(close(listeners[role]) == 0);
-    }
-    CHECK(
-        fclose(entries) == 0 && munmap((void *) control, sizeof *control) == 0 && munmap(status, sizeof *status) == 0);
-    deactivate();
-    control_close(&agent);
-    changelog.scanner = (struct scanner) {0};
-    released = deletion_count = peer_count = 0;
-    event_count = 0;
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *input, size_t length) {
     model = (struct model) {.awaited = 1, .has_lease = true};
     start_unattached();

@@ -660,10 +660,10 @@ static void reused_descriptor_inherits_nothing_although_a_child_keeps_the_old_so
         _exit(close(hold[1]) == 0 && read(hold[0], &hold[1], 1) == 0 ? 0 : 1);
     }
     const int old_socket = dup(fd);
-    listeners[AGENT] = socket(AF_INET, SOCK_STREAM, 0); /* an ordinary client, created while the number is taken */
+    const int remote = socket(AF_INET, SOCK_STREAM, 0); /* created while the number is taken */
     CHECK(close(fd) == 0);
-    peer_count--;
-    struct peer *successor = accept_peer(AGENT);
+    struct peer *successor = &peers[peer_count - 1];
+    *successor = accept_from(remote, CLIENT);
     CHECK(successor->fd == fd && write(old_remote, "x", 1) == 1);
     await_input(old_socket);
     control_release_deletions(&agent, 1);

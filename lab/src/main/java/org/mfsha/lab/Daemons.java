@@ -155,20 +155,6 @@ final class Daemons {
         if (Files.exists(password)) {
             command.addAll(List.of("-o", "mfspassword=" + Files.readString(password)));
         }
-        try {
-            startMount(host, directory, command);
-        } catch (LabException failed) {
-            // The handover at the end of a recovery can reset a connection that is just registering. Only a running
-            // mount reconnects (docs/design/recovery.md). A recovery has one handover, so one more attempt is enough.
-            if (!String.join("", Host.tail(host.logDirectory().resolve("mfsmount.log"), 2))
-                    .contains("ECONNRESET")) {
-                throw failed;
-            }
-            startMount(host, directory, command);
-        }
-    }
-
-    private void startMount(Host host, Path directory, List<String> command) throws IOException, InterruptedException {
         long pid = host.start("mfsmount", command.toArray(String[]::new));
         awaitReady(host, pid, "mfsmount", _ -> Mounts.isMountPoint(directory));
     }

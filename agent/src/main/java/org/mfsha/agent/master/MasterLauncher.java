@@ -49,7 +49,6 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *       addresses instead, because mfsmaster accepts only one; the firewall then refuses clients at any other address.
  *   <li>{@code MATOML_LISTEN_PORT}, {@code MATOCS_LISTEN_PORT} and {@code MATOCL_LISTEN_PORT} retain the values they
  *       had when this agent started. mfsmaster rereads them on SIGHUP, but the agent continues to use the old values.
- *   <li>Until {@link #allowClients}, the client port is the private one, at the first virtual IP only.
  *   <li>{@code MATOML_LISTEN_HOST} is the node address if the operator has restricted this setting. Standbys replicate
  *       through the node address, which remains when the virtual IP is removed.
  *   <li>{@code REPLICATIONS_DELAY_INIT} disables chunk replication until the chunkservers have registered after a
@@ -91,7 +90,6 @@ public final class MasterLauncher {
     private final Map<Path, Long> revisionsRead = new ConcurrentHashMap<>();
 
     private volatile Optional<Path> replicationEnabledDir = Optional.empty();
-    private volatile Optional<Path> publicPortDir = Optional.empty();
     private final Map<StartupTimer, Path> endedOverrides = new ConcurrentHashMap<>();
     private volatile MasterConfigFile latestConfigured = MasterConfigFile.parse("");
     private volatile String version = "";
@@ -425,12 +423,6 @@ public final class MasterLauncher {
         writeConfiguration(replicaDir);
     }
 
-    /** Moves this replica's mfsmaster from the private port to the client port at its next reload. */
-    public void allowClients(Path replicaDir) throws IOException {
-        publicPortDir = Optional.of(replicaDir);
-        writeConfiguration(replicaDir);
-    }
-
     /** Returns how long after a takeover a timer is overridden, as of the latest start or reload of an mfsmaster. */
     public Duration overrideDuration(StartupTimer timer) {
         return timer.duration(latestConfigured);
@@ -466,17 +458,14 @@ public final class MasterLauncher {
                 overrides.put(timer.key(), timer.override(configured));
             }
         }
-        boolean isPublic = publicPortDir.equals(Optional.of(replicaDir));
-        MasterPorts ports = config.master().ports();
-        overrides.putAll((isPublic ? ports : ports.withPrivateClients()).settings());
+        overrides.putAll(config.master().ports().settings());
         overrides.put(MasterConfigFile.DATA_PATH, replicaDir.toString());
         MetaloggerListenHost metaloggers =
                 MetaloggerListenHost.of(configured, config.cluster().self().masterAddress());
         metaloggerPortOnAllAddresses = metaloggers.isWildcard();
         overrides.put(MasterConfigFile.METALOGGERS_HOST, metaloggers.effective());
         overrides.put(MasterConfigFile.CHUNKSERVERS_HOST, address);
-        overrides.put(
-                MasterConfigFile.CLIENTS_HOST, isPublic && config.virtualIps().size() > 1 ? "*" : address);
+        overrides.put(MasterConfigFile.CLIENTS_HOST, config.virtualIps().size() > 1 ? "*" : address);
         MasterConfigFile derived = ChangelogSaveMode.withForegroundWrites(configured.with(overrides));
         ConfigStore.writeForMaster(files.configuration(replicaDir), derived.text(), ownership());
         revisionsRead.put(replicaDir, written);

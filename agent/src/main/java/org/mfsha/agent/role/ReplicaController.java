@@ -43,6 +43,7 @@ import org.mfsha.agent.replication.upkeep.InterposerRepair;
 import org.mfsha.agent.replication.upkeep.RealSizeRefresher;
 import org.mfsha.agent.replication.upkeep.ReloadLimit;
 import org.mfsha.agent.replication.upkeep.SessionListPoller;
+import org.mfsha.agent.serving.AbsentMountsTransfer;
 import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplayBarrier;
@@ -220,6 +221,10 @@ public final class ReplicaController
         Workers.startPeriodic("metadata-format", CHECK_INTERVAL, cluster.failed(), formats::examineIfNeeded);
         var repair = new InterposerRepair(launcher.interposerVerdict(), lifecycle, new ReloadLimit());
         Workers.startPeriodic("self-test", CHECK_INTERVAL, cluster.failed(), repair::attempt);
+        Workers.startPeriodic("absent-mounts", AbsentMountsTransfer.INTERVAL, cluster.failed(), () -> {
+            takeover.absentMounts().refresh();
+            return true; // With a backoff, the copy would be too old after the next takeover.
+        });
         new SessionListPoller(config).start("session-list", lifecycle, cluster);
         new RealSizeRefresher(lifecycle, cluster, launcher.saveRequest(), unmanagedMaster)
                 .start("real-sizes", lifecycle, cluster);
@@ -337,6 +342,7 @@ public final class ReplicaController
         return request.equals(LogFetchHandler.REQUEST)
                 || request.equals(AckSubscription.REQUEST)
                 || request.equals(ReplayBarrier.REQUEST)
+                || request.equals(AbsentMountsTransfer.REQUEST)
                 || request.equals(ReservationTransfer.REQUEST);
     }
 
@@ -346,6 +352,8 @@ public final class ReplicaController
             standbyController.replicator().ackService().handle(body, response);
         } else if (request.equals(ReplayBarrier.REQUEST)) {
             ReplayBarrier.handle(lifecycle.state().ifHot(), body, response);
+        } else if (request.equals(AbsentMountsTransfer.REQUEST)) {
+            takeover.absentMounts().handle(response);
         } else if (request.equals(ReservationTransfer.REQUEST)) {
             leaderController.reservations().handle(body, response);
         } else {

@@ -24,6 +24,7 @@ import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.replication.state.ReplicaLifecycle;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.replication.stream.ReplicationStream;
+import org.mfsha.agent.serving.AbsentMountsTransfer;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.Adoption;
 import org.mfsha.agent.serving.ChunkOperationResolver;
@@ -64,6 +65,7 @@ public final class Takeover {
     private final StandbyController standbyController;
     private final MasterLease lease;
     private final ReservationTransfer reservations;
+    private final AbsentMountsTransfer absentMounts;
     private final TakeoverBackoff backoff = new TakeoverBackoff();
 
     /**
@@ -98,6 +100,13 @@ public final class Takeover {
         this.standbyController = standbyController;
         this.lease = leader.lease();
         this.reservations = leader.reservations();
+        this.absentMounts =
+                new AbsentMountsTransfer(cluster, () -> lifecycle.state().ifServing());
+    }
+
+    /** Returns the copy of the leader's absent mounts, which the caller must keep current. */
+    AbsentMountsTransfer absentMounts() {
+        return absentMounts;
     }
 
     /**
@@ -233,10 +242,9 @@ public final class Takeover {
         MasterLauncher launcher = host.launcher();
         PhaseTimer phases = request.phases();
         long epoch = request.epoch();
-        var fetched = reservations.fetch(request, adoption);
+        var fetched = reservations.fetch(request);
         lease.attach(master);
 
-        // The proxy must have the client port before this host has the virtual IP.
         Recovery.FormerPeers peers =
                 request.formerPeers(settings.cluster(), host.connections(), cluster.chunkservers(), virtualIp.ports());
         Recovery recovery = Recovery.prepare(virtualIp, peers, cluster, master.interposer(), settings);
@@ -244,6 +252,7 @@ public final class Takeover {
         phases.endPhase("prepare-proxy");
         boolean listening = false;
         try {
+            reserveClientPort();
             configure(standby, request, adoption, settings);
             standby.useReplyRecords(host.replyRecords());
 
@@ -261,6 +270,7 @@ public final class Takeover {
             listening = true;
             return new Irrevocable(request, adoption, settings, standby, promoted, chunks, recovery, fetched);
         } finally {
+            virtualIp.releaseClientPort();
             if (!listening) {
                 lease.forgetProcess();
                 lease.kill(master);
@@ -285,10 +295,18 @@ public final class Takeover {
         Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
 
         // The proxy admits the clients only when mfsmaster has their append reservations.
-        Set<Long> carriedOver = recovery.isProxying() ? reservations.restore(takeover.reservations()) : Set.of();
+        Set<Long> carriedOver =
+                recovery.isProxying() ? reservations.restore(takeover.reservations(), master.interposer()) : Set.of();
         Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
+        Duration outage = recovery.outage();
         var previous = new PreviousMaster(
-                promoted.inherited(), promoted.mounts(), chunks, carriedOver, evidence, recovery.outage());
+                promoted.inherited(),
+                promoted.mounts(),
+                chunks,
+                carriedOver,
+                evidence,
+                outage,
+                absentMounts.before(outage));
         var context =
                 new ActiveMaster.Context(takeover.settings(), cluster, launcher, host.virtualIp(), host.connections());
         ActiveMaster active = ActiveMaster.start(standby, promoted.leaderLog(), recovery, previous, context);
@@ -302,6 +320,15 @@ public final class Takeover {
         lifecycle.startServing(active);
         host.unmanagedMaster().disableAdoption();
         backoff.recordSuccess();
+    }
+
+    /** A failure does not abort the takeover. The promotion tests whether the port is free. */
+    private void reserveClientPort() {
+        try {
+            host.virtualIp().reserveClientPort();
+        } catch (IOException e) {
+            LOG.log(Level.ERROR, "could not prepare the client port", e);
+        }
     }
 
     /** Brings mfsmaster's configuration, the firewall and the interposer up to date. */

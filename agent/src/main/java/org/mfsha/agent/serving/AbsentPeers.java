@@ -67,6 +67,7 @@ final class AbsentPeers implements LeaderTask {
     private final Source source;
     private final Predicate<String> mayChange;
     private long startedAt;
+    private volatile boolean awaitsPeers = true;
     private volatile Optional<String> problem = Optional.empty();
 
     /**
@@ -139,12 +140,17 @@ final class AbsentPeers implements LeaderTask {
         return INTERVAL;
     }
 
+    /** Returns false once all peers have reconnected, or the reporting period has ended. */
+    boolean awaitsPeers() {
+        return awaitsPeers;
+    }
+
     /** Polls until all peers have reconnected, or the reporting period has ended. */
     @Override
     public Optional<Duration> runRound() {
-        // Early polls see the clients that are reconnecting for the handover at a later one.
         long elapsed = BootClock.nanos() - startedAt;
         boolean anyAbsent = elapsed < MAX_REPORT_DURATION.toNanos() && poll(elapsed >= GRACE_PERIOD.toNanos());
+        awaitsPeers = anyAbsent;
         return anyAbsent ? Optional.of(INTERVAL) : Optional.empty();
     }
 

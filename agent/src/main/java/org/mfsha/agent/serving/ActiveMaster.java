@@ -43,6 +43,7 @@ import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.StartupTimer;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
+import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 
 /**
@@ -90,6 +91,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final Recovery recovery;
     private final SyncReplication sync;
     private final ConnectionMonitor connections;
+    private final LateAnnouncements announcements;
     private final RevertedChunkReporter reverted;
     private final LostReplies lostReplies = new LostReplies();
     private volatile Optional<String> lostRepliesProblem = Optional.empty();
@@ -156,6 +158,7 @@ public final class ActiveMaster implements AutoCloseable {
                 tailer::recordMasterVersion);
         this.connections = new ConnectionMonitor(
                 cluster, virtualIp, context.connections(), recovery, health, retries, this::epoch);
+        this.announcements = new LateAnnouncements(virtualIp::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp, cluster.history());
         this.absentPeers = AbsentPeers.of(
                 recovery.formerPeers(),
@@ -189,7 +192,7 @@ public final class ActiveMaster implements AutoCloseable {
         var _ = promoted.master()
                 .stopped()
                 .thenRun(() -> Workers.startVirtual("close-placeholders", chunks.placeholders()::close));
-        recovery.start(previous, promoted, context.launcher(), chunks); // First, because the clients are waiting.
+        recovery.start(previous, chunks); // First, because the clients are waiting.
 
         var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, context, closed);
         active.undrain(); // The takeover tried to unblock clients only once; this retries.
@@ -209,6 +212,7 @@ public final class ActiveMaster implements AutoCloseable {
                 new Entry("chunk-monitor", Kind.VIRTUAL, chunks.monitor()),
                 new Entry("unverified-chunks", Kind.VIRTUAL, chunks.unverified()),
                 new Entry("absent-peers", Kind.VIRTUAL, absentPeers),
+                new Entry("announce-again", Kind.VIRTUAL, announcements),
                 new Entry("changelog-tailer", Kind.ESSENTIAL, tailer),
                 new Entry("disk-reserve", Kind.OPTIONAL, reserve),
                 // On a virtual thread, each probe would wake three other threads.
@@ -222,6 +226,15 @@ public final class ActiveMaster implements AutoCloseable {
             tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
         }
         return tasks;
+    }
+
+    private boolean awaitsPeers() {
+        return absentPeers.awaitsPeers() || !absentMounts().mounts().isEmpty();
+    }
+
+    /** See {@link Recovery#absentMounts}. */
+    AbsentMounts absentMounts() {
+        return recovery.absentMounts();
     }
 
     private void reportLostReplies() {

@@ -19,7 +19,6 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.moosefs.takeover.ids.LostTail;
-import org.mfsha.moosefs.wire.AppendReservations;
 
 /**
  * Stops the unmanaged mfsmaster on this host so that a {@link StandbyPromotion} can replace it. Its clients notice only
@@ -42,12 +41,12 @@ public final class Adoption {
     private final KnownConnections knownConnections;
 
     /**
-     * The final state of the unmanaged mfsmaster.
+     * The final state of the unmanaged mfsmaster. Its append reservations are unknown, as after a crash.
      *
      * @param drained whether the standby is guaranteed to have every entry that was acknowledged to clients
      */
-    public record Result(boolean drained, AppendReservations reservations) {
-        static final Result NOT_DRAINED = new Result(false, AppendReservations.UNKNOWN);
+    public record Result(boolean drained) {
+        static final Result NOT_DRAINED = new Result(false);
 
         /** MooseFS 4 writes its changelog in another process (bgsaver.c), so the files can lack the last entries. */
         private static final Duration UNWRITTEN_PERIOD = Duration.ofSeconds(2);
@@ -121,7 +120,6 @@ public final class Adoption {
         Optional<String> unit = masterUnit();
         long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();
         boolean killed = false;
-        AppendReservations reservations;
         try {
             virtualIp.blockClients();
             phases.endPhase("block-clients");
@@ -135,9 +133,6 @@ public final class Adoption {
             // Collect entries that mfsmaster has generated on its own in the meantime, so that no metalogger is ahead.
             replication.drain(deadline);
             phases.endPhase("drain");
-            requireBefore(lease.getAsLong(), "the lease of this node has expired");
-            reservations = ReservationTransfer.read(virtualIp); // Last, because mfsmaster should not serve afterwards.
-            phases.endPhase("read-reservations");
             requireBefore(blockedUntil, "the agent stalled, and the firewall rule that blocks clients has expired");
             requireBefore(lease.getAsLong(), "the lease of this node has expired");
             master.kill();
@@ -152,7 +147,7 @@ public final class Adoption {
         LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
         // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
         Workers.start("unmanaged-master-exit", () -> awaitExit(unit));
-        return blockedThroughout ? new Result(true, reservations) : Result.NOT_DRAINED;
+        return blockedThroughout ? new Result(true) : Result.NOT_DRAINED;
     }
 
     private boolean tryFreePorts() {

@@ -36,7 +36,7 @@ final class ConnectionMonitor implements LeaderTask {
     private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
 
     /**
-     * Shorter during a recovery: every client reconnects at its start and at its end, and the next leader must know the
+     * Shorter during a recovery: every client reconnects at its start, and the next leader must know the
      * new connections.
      */
     private static final long RECOVERY_BROADCAST_INTERVAL_MILLIS = 100;
@@ -144,11 +144,7 @@ final class ConnectionMonitor implements LeaderTask {
      */
     private void reportIsolation() throws IOException {
         Optional<String> secondary = virtualIp.secondaryLinkProblem();
-        Optional<String> reason = virtualIp
-                .linkProblem()
-                .or(() -> secondary)
-                .or(cluster.network()::isolationReason)
-                .or(() -> health.unresponsiveFor().isZero() ? recovery.portProblem() : Optional.empty());
+        Optional<String> reason = virtualIp.linkProblem().or(() -> secondary).or(cluster.network()::isolationReason);
         long now = BootClock.nanos();
         isolatedSince = reason.flatMap(_ -> isolatedSince.or(() -> Optional.of(now)));
         Duration lasted = Duration.ofNanos(now - isolatedSince.orElse(now));

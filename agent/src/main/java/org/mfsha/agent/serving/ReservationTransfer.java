@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.Inet4Address;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,7 +25,9 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
+import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.wire.AppendReservations;
+import org.mfsha.moosefs.wire.PacketChannel;
 import org.mfsha.moosefs.wire.ReservationClient;
 
 /**
@@ -51,14 +54,24 @@ public final class ReservationTransfer {
         this.network = network;
     }
 
-    /** Reads the reservations of the local mfsmaster, which must be drained and must not serve again. */
-    static AppendReservations read(VirtualIp virtualIp) {
-        return new ReservationClient(virtualIp, TIMEOUT).read();
+    private ReservationClient clientOf(Interposer interposer) {
+        var access = new ReservationClient.Access() {
+            @Override
+            public PacketChannel.Connection connectAs(Inet4Address source, Duration timeout) throws IOException {
+                return new AgentConnection(interposer.connectAs(source), timeout);
+            }
+
+            @Override
+            public void muteClients() throws IOException {
+                virtualIp.muteClients();
+            }
+        };
+        return new ReservationClient(access, TIMEOUT);
     }
 
     /** Reads the reservations of the leader's mfsmaster after its final drain, and keeps them for the successor. */
     public void offer(ActiveMaster master) {
-        var client = new ReservationClient(virtualIp, TIMEOUT);
+        ReservationClient client = clientOf(master.master().interposer());
         AppendReservations found = client.read();
         Set<Long> unsettled = master.sessionsWithUnknownReservations(client::wasConnected);
         offer = new Offer(master.lineage().epoch(), found.incompleteFor(unsettled));
@@ -76,11 +89,8 @@ public final class ReservationTransfer {
         return current.epoch == epoch ? current.reservations : AppendReservations.UNKNOWN;
     }
 
-    /** Starts to fetch the previous master's reservations, which only a switchover or an adoption provides. */
-    public Future<AppendReservations> fetch(TakeoverRequest request, Optional<Adoption.Result> adoption) {
-        if (adoption.isPresent()) {
-            return CompletableFuture.completedFuture(adoption.get().reservations());
-        }
+    /** Starts to fetch the previous master's reservations, which only a switchover provides. */
+    public Future<AppendReservations> fetch(TakeoverRequest request) {
         Optional<EpochRecord> previous = request.lineage().beforeLatestLog().last();
         if (previous.isEmpty() || request.reason() != EpochRecord.Reason.SWITCHOVER) {
             return CompletableFuture.completedFuture(AppendReservations.UNKNOWN);
@@ -105,11 +115,11 @@ public final class ReservationTransfer {
      *
      * @return the sessions whose reservations are all in force again
      */
-    public Set<Long> restore(Future<AppendReservations> fetched) {
+    public Set<Long> restore(Future<AppendReservations> fetched, Interposer interposer) {
         try {
             AppendReservations reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!reservations.files().isEmpty()) {
-                new ReservationClient(virtualIp, TIMEOUT).restore(reservations);
+                clientOf(interposer).restore(reservations);
                 LOG.log(
                         Level.INFO,
                         "restored the append reservations of {0} files",

@@ -20,6 +20,7 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Promotes a standby to the serving master. This is the final part of a takeover: it starts after a quorum has accepted
@@ -149,14 +150,19 @@ public final class StandbyPromotion {
                 leaderLog.close();
             }
         }
-        return announce(leaderLog, plan, phases);
+        return announce(leaderLog, plan, proxied, phases);
     }
 
     /** Runs when clients may have been served, so it must not declare an {@link IOException}. */
-    private Result announce(ChangelogFile leaderLog, TakeoverEntries.Plan plan, PhaseTimer phases) {
+    private Result announce(ChangelogFile leaderLog, TakeoverEntries.Plan plan, boolean proxied, PhaseTimer phases)
+            throws InterruptedException {
         phases.endPhase("open-gate-to-listening");
 
         unblockClients();
+        if (!proxied) {
+            // Nothing else keeps an early request for a locked chunk from crashing mfsmaster.
+            Thread.sleep(MasterProbe.initialize(virtualIp.clientEndpoint()));
+        }
         virtualIp.announce();
         phases.endPhase("announce");
         return new Result(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
@@ -216,7 +222,7 @@ public final class StandbyPromotion {
     }
 
     /**
-     * Polls the private client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2).
+     * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2).
      * mfsmaster's startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any
      * other candidate would have to do as well.
      */

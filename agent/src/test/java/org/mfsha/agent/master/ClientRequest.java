@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** A request of a mount, without its message id. The layouts are those of MFSCommunication.h, 3.0.117 to 4.59.2. */
-record ClientRequest(RequestType type, List<Object> fields) {
+public record ClientRequest(RequestType type, List<Object> fields) {
     static final int ROOT = 1;
 
     enum RequestType {
@@ -62,8 +62,11 @@ record ClientRequest(RequestType type, List<Object> fields) {
     }
 
     /** Encodes numbers with the sizes of their types, a string as a name with its length, and lists of these. */
-    static byte[] encode(Object... fields) {
-        ByteBuffer out = ByteBuffer.allocate(256);
+    public static byte[] encode(Object... fields) {
+        int arrayBytes = Arrays.stream(fields)
+                .mapToInt(field -> field instanceof byte[] bytes ? bytes.length : 0)
+                .sum();
+        ByteBuffer out = ByteBuffer.allocate(256 + arrayBytes);
         for (Object field : fields) {
             switch (field) {
                 case Byte value -> out.put(value);

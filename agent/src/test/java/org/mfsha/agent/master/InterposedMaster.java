@@ -3,7 +3,9 @@ package org.mfsha.agent.master;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,8 +32,8 @@ import org.mfsha.moosefs.wire.ReplyRecord;
  * Runs a real mfsmaster with the interposer on a {@link PrivateHost}, and receives its entries and reply records like a
  * standby. The test sets the release condition itself. A fixed limit has the effect of a standby that is cut off.
  */
-final class InterposedMaster {
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
+public final class InterposedMaster {
+    public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** A chunkserver refuses a master at a loopback address. */
     private static final String ADDRESS = "10.0.0.1";
@@ -44,12 +46,13 @@ final class InterposedMaster {
     private final List<AutoCloseable> connections = new ArrayList<>();
     private final List<ChangelogEntry> entries = new ArrayList<>();
     private final Map<Long, ReplyRecord> records = new HashMap<>();
+    private Process process;
     private MetadataFile checkpoint;
     private MetaloggerClient standby;
     private MooseVersion version;
 
     /** Test code that uses the master. */
-    interface Trial {
+    public interface Trial {
         void run(InterposedMaster master) throws Exception;
     }
 
@@ -60,7 +63,7 @@ final class InterposedMaster {
     }
 
     /** Runs a trial with an empty file system. At first, all entries count as acknowledged. */
-    static void run(Path library, Trial trial) throws Exception {
+    public static void run(Path library, Trial trial) throws Exception {
         try (var host = new PrivateHost()) {
             Path directory = Files.createDirectory(host.config().master().dataPath());
             try (var interposer =
@@ -92,7 +95,7 @@ final class InterposedMaster {
         interposer.extendLease(Long.MAX_VALUE);
         interposer.allowEarlyOpens(true);
         setLimit(Long.MAX_VALUE);
-        Process process = builder.start();
+        process = builder.start();
         Await.until("the start of mfsmaster", () -> Files.exists(data.resolve(MasterProcess.LOCK_FILE)));
         interposer.attach(process.pid());
         assertThat(interposer.problem()).isEmpty();
@@ -131,6 +134,23 @@ final class InterposedMaster {
         }
     }
 
+    public Interposer interposer() {
+        return interposer;
+    }
+
+    public Process process() {
+        return process;
+    }
+
+    /** Opens a client's connection from the given local address. It is closed at the end of the trial. */
+    public Socket connectFrom(InetAddress source) throws IOException {
+        var socket = new Socket(ADDRESS, PORTS.clients(), source, 0);
+        connections.add(socket);
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        socket.setTcpNoDelay(true);
+        return socket;
+    }
+
     PacketChannel connect() throws IOException {
         var channel = PacketChannel.connect(new InetSocketAddress(ADDRESS, PORTS.clients()), TIMEOUT, 1 << 20);
         connections.add(channel);
@@ -141,7 +161,7 @@ final class InterposedMaster {
      * Receives the new entries, and returns the version of the next one. mfsmaster serves its clients before its
      * metaloggers, so it has then also handled the requests that had reached it, and sent the replies that may pass.
      */
-    long catchUp() throws IOException {
+    public long catchUp() throws IOException {
         awaitBarrier(); // A poll that is already running can report this request without the earlier ones.
         awaitBarrier();
         return nextVersion();
@@ -201,7 +221,7 @@ final class InterposedMaster {
         return version.compareTo(new MooseVersion(4, 57, 5)) >= 0;
     }
 
-    MooseVersion version() {
+    public MooseVersion version() {
         return version;
     }
 }

@@ -94,8 +94,42 @@ final class InterposerVariantsIT {
             a reply precedes the file; CLIENT ? clearance.version; CLIENT ? 0
             """)
     void nativeTestRevealsWrongRule(String name, String text, String replacement) throws Exception {
-        Path test = build(text, replacement, "test/clients_test.c");
+        assertNativeTestFails(name, build(text, replacement, "test/clients_test.c"));
+    }
 
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = ';', textBlock = """
+            requests in transit are ignored; connection->loan.to_master != offer->to_master; false
+            replies in transit are ignored; connection->loan.to_client != offer->to_client; false
+            keep-alives are not counted; loan.to_client += sent; loan.to_client += 0
+            a stale offer counts; connection->loan.id != offer->id; false
+            an offer needs no socket; socket < 0 || connection == NULL; connection == NULL
+            a loan precedes the registration; connection->sent >= connection->loan.reply_end; true
+            a loan splits a reply; reply_end && !connection->in_message; reply_end
+            a loan splits a keep-alive; && connection->own_length == 0; && true
+            a request precedes the loan; connection != NULL && connection->loan.state == DUE; false
+            a full channel loses an answer; || errno == EPIPE; || true
+            a socket pair is leaked; system_close(pair[1]); (void) 0
+            a paused reply needs no lease; cleared > 0 && !clearance.has_lease; false
+            a return is not signalled; shutdown(connection->fd, SHUT_RDWR); (void) 0
+            """)
+    void nativeTestRevealsWrongLoan(String name, String text, String replacement) throws Exception {
+        assertNativeTestFails(name, build(text, replacement, "test/loans_test.c"));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = ';', textBlock = """
+            nothing is skipped; MAX_SKIPPED 256; MAX_SKIPPED 0
+            a fresh reconnection is skipped; info.tcpi_last_data_recv > MAX_QUEUE_MILLIS; true
+            a new session is skipped; && client_is_reconnection(request); && true
+            a partial request is skipped; MSG_DONTWAIT) == sizeof request; MSG_DONTWAIT) > 0
+            the last connection is skipped; !has_backlog(listener); false
+            """)
+    void nativeTestRevealsWrongAdmission(String name, String text, String replacement) throws Exception {
+        assertNativeTestFails(name, build(text, replacement, "test/admission_test.c"));
+    }
+
+    private static void assertNativeTestFails(String name, Path test) {
         assertThatThrownBy(() -> PrivateHost.execute(test.toString()), "%s", name)
                 .hasMessageContaining("check failed");
     }

@@ -1,11 +1,9 @@
 package org.mfsha.agent.runtime;
 
 import java.io.IOException;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +12,6 @@ import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /** A virtual IP that only records the calls. It does not provide the recovery proxy. Thread-safe. */
@@ -112,17 +109,10 @@ final class FakeVirtualIp implements VirtualIp {
     public void restoreRules() {}
 
     @Override
-    public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {
-        throw new IOException("no transparent sockets");
-    }
+    public void releaseClientPort() {}
 
     @Override
-    public void releaseClientPorts() {}
-
-    @Override
-    public void rehearseProxy() throws IOException {
-        calls.run("rehearse");
-    }
+    public void announceAgain() {}
 
     @Override
     public ServerSocket listenForTest(InetSocketAddress local) {
@@ -135,20 +125,14 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public InetSocketAddress masterEndpoint() {
-        return clientEndpoint();
-    }
-
-    @Override
     public void muteClients() {}
 
     @Override
     public void revealClientCloses() {}
 
     @Override
-    public TransparentProxy openProxy() throws IOException {
-        calls.run("open proxy");
-        throw new IOException("no transparent sockets");
+    public void reserveClientPort() throws IOException {
+        calls.run("reserve client port");
     }
 
     @Override

@@ -83,7 +83,7 @@ final class PromotionTest {
         assertThat(node.calls.all())
                 .filteredOn(call -> !call.equals("check listener"))
                 .startsWith(
-                        "open proxy",
+                        "reserve client port",
                         "check ports",
                         "guard serve " + lease,
                         "open gate",

@@ -27,6 +27,7 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
@@ -44,7 +45,6 @@ import org.mfsha.core.protocol.Event;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
-import org.mfsha.linux.net.TransparentProxy;
 
 /** Tests what the readiness checks of a standby report, and how they affect its takeover. */
 final class ReadinessTest {
@@ -161,19 +161,6 @@ final class ReadinessTest {
     }
 
     @Test
-    void secondFailedRehearsalDegradesTheNode() throws Exception {
-        var paths = new ClientPathMonitor(node.cluster, node.virtualIp);
-        node.calls.failNext("rehearse");
-        paths.check();
-        assertThat(paths.degradations()).isEmpty();
-
-        node.calls.failNext("rehearse");
-        paths.check();
-
-        assertThat(paths.degradations()).map(Degradation::cause).containsExactly(ProblemId.PROXY_PATH);
-    }
-
-    @Test
     void passesOnSharedProblemsByUrgencyAndIsNotDegradedByThem() {
         monitor.share(() -> List.of(
                 ProblemId.HOOK_FAILED.problem(""),
@@ -274,7 +261,7 @@ final class ReadinessTest {
     void standbyReportsTheChecksThatKeepFailingToRun() throws Exception {
         Files.delete(node.cluster.members().config().master().cfg());
         node.cluster.view().set(Views.following("m1"));
-        try (var _ = new ServerSocket(TransparentProxy.QUERY_PORT)) {
+        try (var _ = new ServerSocket(ClientConnection.QUERY_PORT)) {
             monitor.start(Optional.of(sync));
 
             Await.asserted("the failed checks", REPORT_TIMEOUT, () -> {

@@ -104,7 +104,7 @@ final class AdoptionIT {
             virtualIp.stopAnnouncing();
 
             unmanaged.awaitExit(TIMEOUT);
-            assertServes(MasterPorts.DEFAULT.privateClients());
+            assertServes(MasterPorts.DEFAULT.clients());
             assertThat(hasVirtualIp()).isTrue();
         });
     }

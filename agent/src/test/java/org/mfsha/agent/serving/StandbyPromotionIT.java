@@ -243,7 +243,7 @@ final class StandbyPromotionIT {
 
                 @Override
                 public void onGuardArmed() {
-                    opened.add(listening(19_421));
+                    opened.add(listening(9421));
                 }
             };
 
@@ -266,7 +266,7 @@ final class StandbyPromotionIT {
 
                 @Override
                 public void onGuardArmed() {
-                    opened.add(listening(19_421));
+                    opened.add(listening(9421));
                     // Simulates an entry that mfsmaster writes between two polls, just before it dies.
                     try {
                         Files.writeString(
@@ -416,7 +416,7 @@ final class StandbyPromotionIT {
     }
 
     private InetSocketAddress clients() {
-        return new InetSocketAddress(host.virtualIp().address(), 19_421);
+        return new InetSocketAddress(host.virtualIp().address(), 9421);
     }
 
     private boolean hasVirtualIp() throws IOException {

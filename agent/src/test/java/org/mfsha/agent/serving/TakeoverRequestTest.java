@@ -23,7 +23,6 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.ids.LostTail;
-import org.mfsha.moosefs.wire.AppendReservations;
 
 final class TakeoverRequestTest {
     /** Node a started epoch 5 at version 100, and its last heartbeat has version 9000. */
@@ -82,8 +81,7 @@ final class TakeoverRequestTest {
             Boolean drained,
             boolean complete,
             boolean delivered) {
-        var adoption =
-                Optional.ofNullable(drained).map(value -> new Adoption.Result(value, AppendReservations.UNKNOWN));
+        var adoption = Optional.ofNullable(drained).map(Adoption.Result::new);
         var lineage = new Lineage(List.of(
                 new EpochRecord(5, new NodeId("a"), 100, Reason.LEASE_LOST),
                 new EpochRecord(6, new NodeId("a"), EpochRecord.SAME_LOG, Reason.EPOCH_BUMP),
@@ -104,9 +102,7 @@ final class TakeoverRequestTest {
         var lineage = new Lineage(List.of(new EpochRecord(1, new NodeId("a"), 100, Reason.FIRST_START)));
         var request = new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer());
         List<Optional<Adoption.Result>> adoptions = List.of(
-                Optional.empty(),
-                Optional.of(Adoption.Result.NOT_DRAINED),
-                Optional.of(new Adoption.Result(true, AppendReservations.UNKNOWN)));
+                Optional.empty(), Optional.of(Adoption.Result.NOT_DRAINED), Optional.of(new Adoption.Result(true)));
 
         assertThat(adoptions)
                 .map(adoption -> request.toRecord(adoption, Instant.EPOCH, true, 0, false)

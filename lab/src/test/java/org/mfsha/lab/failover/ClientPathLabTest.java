@@ -18,15 +18,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.moosefs.wire.MasterProbe;
 
-/** Tests firewalls that keep clients, the recovery proxy or votes from their destination. */
+/** Tests firewalls that keep clients or votes from their destination. */
 @Tag("long")
 @RequiresLab
 final class ClientPathLabTest {
@@ -74,38 +72,20 @@ final class ClientPathLabTest {
     }
 
     @Test
-    void narrowLoopbackRuleIsReportedBeforehandAndDoesNotPreventTheTakeover() throws Exception {
-        cluster.expectIncident("proxy failed");
+    void proxyWorksDespiteANarrowLoopbackRule() throws Exception {
         filterInput(
                 "m2",
                 "policy drop; ct state established accept; ip saddr 127.0.0.0/8 ip daddr 127.0.0.0/8 accept;"
                         + " ip saddr 10.77.0.0/24 th dport 9419-9430 accept");
 
-        cluster.awaitDegradation("w1", "m2", "proxy-path", "`iifname lo accept`");
-        cluster.lab().powerOff("m1");
+        startLongRecovery();
+        Path directory = cluster.lab().mount("client1").resolve("proxied");
+        Await.within("a mkdir", Cluster.TIMEOUT, () -> Files.createDirectory(directory));
+        cluster.lab().thaw("cs1", CHUNKSERVER);
 
         assertWritable();
         cluster.awaitStatus("m2", "the end of the recovery", status -> !status.recovering());
-        cluster.awaitProblem("w1", "recovery-proxy-failed");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"drop", "reject with tcp reset"})
-    void clientsConnectDirectlyIfThePathBreaksDuringARecovery(String verdict) throws Exception {
-        cluster.expectIncident("proxy failed");
-        startLongRecovery();
-
-        filterInput("m2", "tcp dport 19421 " + verdict);
-
-        printDuration(
-                "mkdir after the rule " + verdict,
-                () -> Files.createDirectory(cluster.lab().mount("client1").resolve("direct")));
-        cluster.awaitProblem("m2", "recovery-proxy-failed", "`iifname lo accept`");
-        cluster.lab().thaw("cs1", CHUNKSERVER);
-        assertWritable();
-        assertThat(cluster.lab().host("client1").logDirectory().resolve("mfsmount.log"))
-                .content()
-                .doesNotContain("tcp recv error: ETIMEDOUT");
+        cluster.awaitNoProblem("m2", "recovery-proxy-failed");
     }
 
     @Test

@@ -179,7 +179,7 @@ abstract class ExternalElectionLabTests {
         String second = successors().getFirst();
         String third = successors().getLast();
         occupyClientPort(second);
-        cluster.expectIncident("proxy failed");
+        cluster.expectIncident("EADDRINUSE");
         stopFailoverManager(third); // ucarp does not guarantee that the preferred host is the first to try.
         long fault = System.nanoTime();
         cluster.lab().powerOff(leader);

@@ -71,7 +71,6 @@ class FirstStartLabTest {
                 .findFirst()
                 .orElseThrow();
         occupyClientPort(cluster, blocked);
-        cluster.expectIncident("proxy failed");
 
         cluster.lab().powerOff(before.node());
 

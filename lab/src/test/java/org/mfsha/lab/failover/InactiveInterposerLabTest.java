@@ -94,6 +94,7 @@ class InactiveInterposerLabTest extends SharedClusterTests {
         // The standby still stores the second copy, so the leader serves.
         Path kept = Files.createDirectory(cluster.lab().mount("client1").resolve("kept"));
 
+        cluster.expectIncident("proxy failed");
         cluster.lab().powerOff(leader);
         Advice advice = Advice.forNode(cluster, WITNESS, standby, "interposer-inactive");
         cluster.set(standby, "SYNCHRONOUS", advice.value("set SYNCHRONOUS = (\\w+)"));
@@ -102,6 +103,7 @@ class InactiveInterposerLabTest extends SharedClusterTests {
         assertThat(cluster.awaitLeaderAbove(epoch)).returns(standby, AgentStatus::node);
         Files.createDirectory(kept.resolve("after"));
         cluster.awaitProblem(WITNESS, "synchronous-failed");
+        cluster.awaitProblem(WITNESS, "recovery-proxy-failed");
         cluster.set(standby, "SYNCHRONOUS", "strict");
         Advice.ofRefusal(cluster, standby, "reload").mentions("cannot be strict", CAUSE);
     }

@@ -171,17 +171,18 @@ class OnlineAdoptionLabTest {
     @Tag("long")
     @Tag("moosefs")
     @Test
-    void absentMountKeepsItsAppendThroughTheAdoption() throws Exception {
+    void absentMountsFileIsReportedAfterTheAdoption() throws Exception {
         workload.close();
         workload = null;
         startAgents();
 
-        String content = AbsentAppender.appendAcross(cluster, "absent.log", () -> {
+        AbsentAppender.appendAcross(cluster, "absent.log", () -> {
             lab.agent("m1").adopt();
             return cluster.leader();
         });
 
-        assertThat(content).isEqualTo("012");
+        Object inode = Files.getAttribute(lab.mount("client2").resolve("absent.log"), "unix:ino");
+        cluster.awaitProblem("w1", "appends-at-risk", "inode " + inode);
     }
 
     private void startAgents() throws Exception {

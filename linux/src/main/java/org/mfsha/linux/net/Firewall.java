@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /**
  * Manages the nftables rules that drop or refuse packets of the MooseFS ports at the virtual IPs. The rules are in a
  * dedicated table that is named after the first virtual IP, because a host may serve several file systems. A mount on
- * this host is treated like any other client, except that it does not need {@link Rule#SUPPRESS_CLOSE}. Requires
+ * this host is treated like any other client, except that it sees mfsmaster close its connection. Requires
  * CAP_NET_ADMIN. Not thread-safe.
  */
 public final class Firewall implements AutoCloseable {
@@ -24,6 +24,10 @@ public final class Firewall implements AutoCloseable {
          * the failure before a new leader resets their connections. A plain RST, which is how a tickle resets a stale
          * connection, is allowed, except to the peers passed to {@link #suppressResetsTo}. Those peers are connected to
          * this host, and if its mfsmaster dies, the kernel would respond to their next segment with a plain RST.
+         *
+         * <p>The rule also hides the refusal of a connection while this host has the virtual IP and mfsmaster does not
+         * listen yet, even from a local mount. The mount's kernel repeats the SYN after one second, whereas a refused
+         * mount sleeps for two (mastercomm.c, 3.0.117 and 4.59.2).
          */
         SUPPRESS_CLOSE,
         /**
@@ -73,11 +77,11 @@ public final class Firewall implements AutoCloseable {
     private String newOrphans = "";
 
     /** The ports on which mfsmaster listens at the virtual IP. */
-    public record Ports(int metaloggers, int chunkservers, int clients, int privateClients) {}
+    public record Ports(int metaloggers, int chunkservers, int clients) {}
 
     private Firewall(List<Inet4Address> virtualIps, Ports ports) {
         this.virtualIp = anyOf(virtualIps);
-        this.name = FAMILY + "mfsha-" + virtualIps.getFirst().getHostAddress();
+        this.name = FAMILY + tableName(virtualIps.getFirst());
         this.ports = ports;
     }
 
@@ -92,7 +96,11 @@ public final class Firewall implements AutoCloseable {
      */
     public static Firewall open(List<Inet4Address> virtualIps, Ports ports) throws IOException {
         Firewall firewall = new Firewall(virtualIps, ports);
-        Nft.apply(deleteTableScript(firewall.name) + firewall.tableScript(EnumSet.noneOf(Rule.class)));
+        // A killed agent of release 0.5.0 leaves this second table behind.
+        String obsolete = FAMILY + "mfsha-proxy-" + virtualIps.getFirst().getHostAddress();
+        Nft.apply(deleteTableScript(obsolete)
+                + deleteTableScript(firewall.name)
+                + firewall.tableScript(EnumSet.noneOf(Rule.class)));
         return firewall;
     }
 
@@ -113,7 +121,7 @@ public final class Firewall implements AutoCloseable {
 
     /** Fails if the nft program or the kernel rejects any rule that a candidate requires. */
     public static void checkRules() throws IOException {
-        var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3, 4));
+        var dummy = new Firewall(List.of(Inet4Address.ofLiteral("0.0.0.0")), new Ports(1, 2, 3));
         dummy.restrictLocalUsers(0);
         dummy.resetOrphaned(Set.of(new InetSocketAddress(Inet4Address.ofLiteral("0.0.0.0"), 1)));
         Nft.check(dummy.tableScript(EnumSet.allOf(Rule.class)));
@@ -174,6 +182,10 @@ public final class Firewall implements AutoCloseable {
                 .collect(Collectors.joining(", "));
     }
 
+    static String tableName(Inet4Address firstVirtualIp) {
+        return "mfsha-" + firstVirtualIp.getHostAddress();
+    }
+
     private String tableName() {
         return name.substring(FAMILY.length());
     }
@@ -224,13 +236,12 @@ public final class Firewall implements AutoCloseable {
     }
 
     /** Returns an nft script that deletes a table, and also succeeds if the table does not exist. */
-    static String deleteTableScript(String name) {
+    private static String deleteTableScript(String name) {
         return "add table " + name + "\ndelete table " + name + "\n";
     }
 
     private String tableScript(Set<Rule> rules) {
-        StringBuilder text =
-                new StringBuilder("""
+        StringBuilder text = new StringBuilder("""
                 add table %1$s
                 add set %1$s connected { type ipv4_addr . inet_service; size 65535; }
                 add set %1$s blocked { type inet_service; flags timeout; }
@@ -243,15 +254,8 @@ public final class Firewall implements AutoCloseable {
                 flush chain %1$s metaloggers
                 flush set %1$s blocked
                 flush set %1$s connected
-                add rule %1$s incoming iifname lo tcp sport %2$s accept
                 add rule %1$s incoming tcp dport @blocked drop
-                add rule %1$s outgoing ip daddr %3$s tcp sport %2$s oifname != lo drop
-                """.formatted(name, Integer.toString(TransparentProxy.AGENT_PORT), virtualIp));
-        text.append("add rule " + name + " incoming tcp dport " + ports.privateClients + " ip daddr " + virtualIp
-                + " iifname != lo drop\n");
-        // No local user may bypass the proxy, which protects the requests of all clients from each other.
-        text.append("add rule " + name + " outgoing tcp dport " + ports.privateClients + " ip daddr " + virtualIp
-                + " tcp flags & (syn | ack) == syn meta skuid != " + Nft.user(0) + " reject with tcp reset\n");
+                """.formatted(name));
         if (!connected.isEmpty()) {
             text.append("add element " + name + " connected { " + connected + " }\n");
         }
@@ -273,17 +277,18 @@ public final class Firewall implements AutoCloseable {
         if (rules.contains(Rule.BLOCK_INCOMING)) {
             String timeout = " timeout " + BLOCK_TIMEOUT.toSeconds() + "s";
             text.append("add element " + name + " blocked { " + ports.chunkservers + timeout + ", " + ports.clients
-                    + timeout + ", " + ports.privateClients + timeout + " }\n");
+                    + timeout + " }\n");
         }
         text.append("add rule " + name + " outgoing ip saddr ")
                 .append(virtualIp)
                 .append(" tcp flags & (fin | rst) != 0x0 tcp sport @blocked drop\n");
         appendOrphanRules(text);
+        if (rules.contains(Rule.SUPPRESS_CLOSE)) {
+            appendRefusalRule(text);
+        }
         text.append("add rule " + name + " outgoing oifname lo accept\n");
         if (rules.contains(Rule.SUPPRESS_CLOSE)) {
             text.append("add rule " + name + " outgoing tcp flags & (fin | rst) == 0x0 accept\n"); // The common case.
-            text.append(
-                    "add rule " + name + " outgoing meta mark " + TransparentProxy.VISIBLE_CLOSE_MARK + " accept\n");
             text.append("add rule " + name + " outgoing tcp sport @revealed accept\n");
             appendDropRule(text, "fin == fin");
             appendDropRule(text, "(rst | ack) == (rst | ack)");
@@ -321,6 +326,18 @@ public final class Firewall implements AutoCloseable {
                 add rule %1$s outgoing ip saddr %3$s tcp flags & rst == rst ip daddr . tcp dport @hosted fib saddr \
                 type != local accept
                 """.formatted(name, hosted, virtualIp, allPorts()));
+    }
+
+    /**
+     * Drops the refusal of a local mount's SYN, which is a reset with sequence number 0 (RFC 9293, 3.10.7.1). Two
+     * sources are still refused. The agent's probes use a loopback address, and must fail at once. A connection from a
+     * virtual IP could only time out once that address has left this host.
+     */
+    private void appendRefusalRule(StringBuilder text) {
+        text.append("""
+                add rule %1$s outgoing oifname lo ip saddr %2$s tcp sport %3$s tcp flags & (rst | ack) == (rst | ack) \
+                tcp sequence 0 ip daddr != 127.0.0.0/8 ip daddr != %2$s drop
+                """.formatted(name, virtualIp, ports.clients));
     }
 
     private void appendOrphanRules(StringBuilder text) {

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,14 +39,14 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_4";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_5";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
 
     private static final NativeFunction SIZE = SynchronousLibrary.bind("control_size", LONG);
     private static final NativeFunction OPEN =
-            SynchronousLibrary.bind("control_open", INT, POINTER, POINTER, POINTER, INT, INT, INT);
+            SynchronousLibrary.bind("control_open", INT, POINTER, POINTER, POINTER, INT, INT);
     private static final NativeFunction ATTACH = SynchronousLibrary.bind("control_attach", INT, POINTER, LONG);
     private static final NativeFunction SET_LEASE = SynchronousLibrary.bind("control_set_lease", INT, POINTER, LONG);
     private static final NativeFunction OBSERVE = SynchronousLibrary.bind("control_observe", INT, POINTER, POINTER);
@@ -59,6 +61,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_backdate_start", INT, POINTER, LONG);
     private static final NativeFunction ALLOW_EARLY_OPENS =
             SynchronousLibrary.bind("control_allow_early_opens", INT, POINTER, LONG);
+    private static final NativeFunction OPEN_LOANS = SynchronousLibrary.bind("control_open_loans", INT, POINTER);
+    private static final NativeFunction CONNECT_AS = SynchronousLibrary.bind("control_connect_as", INT, POINTER, LONG);
+    private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
+    private static final NativeFunction HAS_LOST_REPORTS =
+            SynchronousLibrary.bind("control_has_lost_reports", INT, POINTER);
     private static final NativeFunction RECORDS_SIZE = SynchronousLibrary.bind("control_records_size", LONG);
     private static final NativeFunction TAKE_RECORDS =
             SynchronousLibrary.bind("control_take_records", LONG, POINTER, POINTER);
@@ -85,8 +92,8 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     @GuardedBy("this")
     private boolean isOpen;
 
-    @GuardedBy("this")
-    private long leaseUntilNanos;
+    /** Changed only under the lock. */
+    private volatile long leaseUntilNanos;
 
     /** The reply records that {@link #close} has saved. */
     @GuardedBy("this")
@@ -114,8 +121,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
                 interposer.arena.allocateFrom(String.valueOf(absolute.getParent())),
                 interposer.arena.allocateFrom(String.valueOf(absolute.getFileName())),
                 metaloggerPort,
-                chunkserverPort,
-                TransparentProxy.AGENT_PORT);
+                chunkserverPort);
         interposer.isOpen = true;
         return interposer;
     }
@@ -164,6 +170,11 @@ public final class Interposer implements ReplyControl, AutoCloseable {
         setLease(Math.min(leaseUntilNanos, untilNanos));
     }
 
+    /** Returns whether mfsmaster may send at the given time. */
+    public boolean hasLease(long nowNanos) {
+        return nowNanos < leaseUntilNanos;
+    }
+
     @GuardedBy("this")
     private void setLease(long untilNanos) {
         leaseUntilNanos = untilNanos;
@@ -189,9 +200,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     @Override
     public synchronized void subscribe(int standby, InetSocketAddress local, InetSocketAddress remote, AckKey key)
             throws IOException {
-        if (!isOpen) {
-            throw new IOException(problem.orElse("mfsmaster has stopped"));
-        }
+        requireOpen();
         SocketName localName = SocketName.of(local);
         SocketName remoteName = SocketName.of(remote);
         try (Arena callArena = Arena.ofConfined()) {
@@ -256,6 +265,58 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public void allowEarlyOpens(boolean allowed) {
         callIfOpen(ALLOW_EARLY_OPENS, link, allowed ? 1L : 0L);
+    }
+
+    /**
+     * Makes the library lend the socket of each client that registers from now on. Until {@link #keepLending} is first
+     * called, these clients wait for the caller without a limit.
+     *
+     * @throws IOException if the interposer is inactive or closed
+     */
+    public synchronized LoanChannel startLending() throws IOException {
+        requireOpen();
+        var channel = new LoanChannel(FileDescriptor.owning(OPEN_LOANS.call(link)));
+        keepLending(Long.MAX_VALUE, false);
+        return channel;
+    }
+
+    /**
+     * Shows that the proxy is alive. After the given time, the library serves new clients directly, and reports them.
+     *
+     * @param reportsAppends whether the library sends {@link LoanEvent.Appended}
+     */
+    public void keepLending(long untilNanos, boolean reportsAppends) {
+        callIfOpen(LEND, link, untilNanos, reportsAppends ? 1L : 0L);
+    }
+
+    /** Lets mfsmaster serve new clients directly. Loans that are on their way still arrive. */
+    public void stopLending() {
+        keepLending(0, false);
+    }
+
+    /** Returns whether the library has ever lost a {@link LoanEvent.Bypassed} or a {@link LoanEvent.Appended}. */
+    public boolean hasLostReports() {
+        return callIfOpen(HAS_LOST_REPORTS, link) != 0;
+    }
+
+    /**
+     * Opens a connection that mfsmaster takes for one of a client with the given address. It does not use the network,
+     * is never lent, and its replies wait for no standby. It replaces one that mfsmaster has not accepted yet.
+     *
+     * @throws IOException if the interposer is inactive or closed
+     */
+    public synchronized StreamSocket connectAs(Inet4Address client) throws IOException {
+        requireOpen();
+        long address =
+                Integer.toUnsignedLong(ByteBuffer.wrap(client.getAddress()).getInt());
+        return new StreamSocket(FileDescriptor.owning(CONNECT_AS.call(link, address)));
+    }
+
+    @GuardedBy("this")
+    private void requireOpen() throws IOException {
+        if (!isOpen) {
+            throw new IOException(problem.orElse("mfsmaster has stopped"));
+        }
     }
 
     /**

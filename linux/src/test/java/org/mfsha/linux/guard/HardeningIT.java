@@ -48,6 +48,7 @@ class HardeningIT {
                         "gettimeofday",
                         "time",
                         "accept",
+                        "getpeername",
                         "close",
                         "writev",
                         "read",

@@ -28,7 +28,7 @@ abstract class ConnectionFixture {
     static final int TIMEOUT_MILLIS = 20_000;
 
     static final int PORT = 19_421;
-    static final Firewall.Ports PORTS = new Firewall.Ports(19_419, 19_420, PORT, 19_429);
+    static final Firewall.Ports PORTS = new Firewall.Ports(19_419, 19_420, PORT);
 
     Network network;
     Inet4Address virtualIp;

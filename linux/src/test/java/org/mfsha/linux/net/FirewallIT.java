@@ -3,14 +3,21 @@ package org.mfsha.linux.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import java.net.ConnectException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.linux.Await;
+import org.mfsha.linux.Namespace;
 import org.mfsha.linux.Network;
 
 /** Tests the rules of the {@link Firewall} and the checks for the required kernel features. */
@@ -24,7 +31,6 @@ class FirewallIT extends ConnectionFixture {
             Firewall.checkTables();
             Firewall.checkReject();
             Firewall.checkRules();
-            TransparentProxy.check();
             return true;
         });
 
@@ -43,6 +49,57 @@ class FirewallIT extends ConnectionFixture {
         assertReceivesNothing(client);
         network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
         assertReceivesNothing(client);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void mountThatConnectsBeforeTheServerListensIsNotRefused(boolean local) throws Exception {
+        suppressCloses();
+        listener.close();
+        var endpoint = new InetSocketAddress(virtualIp, PORT);
+        try (SocketChannel mount = Namespace.call(local ? network.server() : network.client(), SocketChannel::open)) {
+            mount.configureBlocking(false);
+            assertThat(mount.connect(endpoint)).isFalse();
+
+            listener = onServer(() -> new ServerSocket(PORT, 0, virtualIp));
+
+            Await.until("the repeated SYN", mount::finishConnect);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"127.0.0.1", Network.VIRTUAL_IP})
+    void agentsOwnProbeIsRefusedWhileNoServerListens(String source) throws Exception {
+        suppressCloses();
+        listener.close();
+        try (SocketChannel probe = onServer(SocketChannel::open)) {
+            probe.bind(new InetSocketAddress(source, 0));
+
+            assertThatIOException()
+                    .isThrownBy(() -> probe.socket().connect(new InetSocketAddress(virtualIp, PORT), TIMEOUT_MILLIS))
+                    .isInstanceOf(ConnectException.class);
+        }
+    }
+
+    @Test
+    void localMountSeesTheResetOfItsConnection() throws Exception {
+        suppressCloses();
+        client.close();
+        accepted.close();
+        client = onServer(() -> new Socket(virtualIp, PORT));
+        client.setSoTimeout(TIMEOUT_MILLIS);
+        accepted = listener.accept();
+
+        abortServerSide();
+
+        assertThat(clientReads()).isEqualTo("reset");
+    }
+
+    private void suppressCloses() throws Exception {
+        onServer(() -> {
+            Firewall.open(List.of(virtualIp), PORTS).apply(EnumSet.of(Firewall.Rule.SUPPRESS_CLOSE));
+            return true;
+        });
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -135,6 +136,10 @@ class InterposerBindingTest {
         var address = new InetSocketAddress(LOOPBACK, port);
         assertThatIOException()
                 .isThrownBy(() -> interposer.subscribe(0, address, address, AckKey.random()))
+                .withMessageContaining("has not loaded");
+        assertThatIOException().isThrownBy(interposer::startLending).withMessageContaining("has not loaded");
+        assertThatIOException()
+                .isThrownBy(() -> interposer.connectAs(Inet4Address.ofLiteral("10.0.0.1")))
                 .withMessageContaining("has not loaded");
     }
 }

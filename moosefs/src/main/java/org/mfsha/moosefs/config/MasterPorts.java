@@ -68,23 +68,6 @@ public record MasterPorts(int metaloggers, int chunkservers, int clients) {
         return port;
     }
 
-    /**
-     * Returns the port on which a new master accepts clients until its recovery has ended; 19421 by default. The ports
-     * just above the client port are often used by chunkservers.
-     */
-    public int privateClients() {
-        int port = 10_000 + clients % 10_000;
-        while (all().contains(port)) {
-            port++;
-        }
-        return port;
-    }
-
-    /** Returns the ports with which a new master starts. */
-    public MasterPorts withPrivateClients() {
-        return new MasterPorts(metaloggers, chunkservers, privateClients());
-    }
-
     /** Returns all three ports. */
     public Set<Integer> all() {
         return Set.of(metaloggers, chunkservers, clients);

@@ -8,8 +8,7 @@ import java.util.List;
  *
  * @param files the files in which a timeout has admitted a new append, or in which {@link OvertakenWrites} has failed a
  *     write; at most {@link #MAX_INODES}
- * @param absentSessions the sessions whose reserved offsets are unknown and that did not reconnect in time. The proxy
- *     does not see later appends to their files
+ * @param absentSessions the sessions whose reserved offsets are unknown and that did not reconnect in time
  */
 public record AppendRisks(List<File> files, List<Long> absentSessions) {
     /** The state while no timeout has expired. */

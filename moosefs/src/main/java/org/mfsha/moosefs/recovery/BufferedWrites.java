@@ -210,6 +210,10 @@ final class BufferedWrites {
         return byInode.containsKey(inode) || awaitsRetry(inode);
     }
 
+    boolean hasWrite(long session, Slot slot) {
+        return find(session, slot).isPresent();
+    }
+
     boolean hasWritesOf(long session) {
         return writers.contains(session);
     }

@@ -21,9 +21,6 @@ import org.mfsha.moosefs.wire.MooseConstants;
 final class ChunkLocks {
     static final long LOCK_TIMEOUT = MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
 
-    /** Covers two handover attempts of the other clients. */
-    static final long HANDOVER_GRACE = Client.DRAIN_INTERVAL + 3 * Client.DRAIN_TIMEOUT;
-
     /** Bounds memory use: further writes wait until a lock is released or expires. */
     static final int MAX_LOCKS = 16_384;
 
@@ -34,9 +31,6 @@ final class ChunkLocks {
     private final Map<Slot, Lock> locks = new HashMap<>();
     private final NavigableMap<Owner, Slot> slots =
             new TreeMap<>(Comparator.comparingLong(Owner::chunkId).thenComparingLong(Owner::session));
-
-    /** For each session that has been handed over since the last call of {@link #expire}, when its locks end. */
-    private final Map<Long, Long> graceEnds = new HashMap<>();
 
     /**
      * The master may process requests of different connections in any order, so a request in flight excludes others
@@ -50,11 +44,22 @@ final class ChunkLocks {
         if (lock != null && !(request.continuesWrite() && lock.owner.session == request.session())) {
             return false;
         }
-        if (locks.size() >= MAX_LOCKS && lock == null && request.type == Messages.WRITE_CHUNK) {
+        if (!hasRoomFor(request, slot)) {
             return false;
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()
                 .allMatch(other -> other.type == Messages.READ_CHUNK && request.type == Messages.READ_CHUNK);
+    }
+
+    boolean hasRoomFor(Request request, Slot slot) {
+        return locks.size() < MAX_LOCKS || locks.containsKey(slot) || request.type != Messages.WRITE_CHUNK;
+    }
+
+    /** Returns whether a request ends or continues a write whose lock was not granted through the proxy. */
+    boolean usesOldLock(Request request) {
+        return request.type == Messages.WRITE_CHUNK_END
+                ? !isHeld(request.session(), Messages.endedChunk(request.packet))
+                : request.continuesWrite() && !isHeld(request.session(), request.slot.orElseThrow());
     }
 
     void forwarded(Request request, Slot slot) {
@@ -104,18 +109,7 @@ final class ChunkLocks {
         return slot;
     }
 
-    /**
-     * Records that the proxy will not see the session end its writes. Its locks are kept for {@link #HANDOVER_GRACE}: a
-     * request that waited for one of them in the master would keep its own client on the proxy until the write ends,
-     * which can take a minute.
-     */
-    void handedOver(long session, long now) {
-        graceEnds.put(session, now + HANDOVER_GRACE);
-    }
-
     void expire(long now) {
-        locks.replaceAll((_, lock) -> new Lock(lock.owner, graceEnds.getOrDefault(lock.owner.session, lock.expiresAt)));
-        graceEnds.clear();
         if (locks.values().removeIf(lock -> now - lock.expiresAt >= 0)) {
             slots.values().removeIf(slot -> !locks.containsKey(slot));
         }

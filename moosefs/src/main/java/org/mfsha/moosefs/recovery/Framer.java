@@ -76,6 +76,11 @@ public final class Framer {
         }
     }
 
+    /** Returns whether all bytes so far have been passed to the sink, and have ended a message. */
+    public boolean isBetweenMessages() {
+        return header.position() == 0;
+    }
+
     /** Returns the memory held for an incomplete message, in bytes. */
     public int bufferedBytes() {
         return payload.capacity();

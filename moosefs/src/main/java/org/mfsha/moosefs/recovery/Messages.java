@@ -3,6 +3,7 @@ package org.mfsha.moosefs.recovery;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
@@ -18,6 +19,7 @@ final class Messages {
     static final int REGISTER = 400;
     static final int STATFS = 402;
     static final int LOOKUP = 406;
+    static final int GETATTR = 408;
     static final int READ_CHUNK = 432;
     static final int WRITE_CHUNK = 434;
     static final int WRITE_CHUNK_END = 436;
@@ -31,12 +33,13 @@ final class Messages {
     static final int FLOCK = 492;
     static final int POSIX_LOCK = 494;
     static final int CHUNK_HAS_CHANGED = 702;
+    static final int LENGTH_HAS_CHANGED = 703;
 
     static final int OK = 0;
     static final int EEXIST = 5;
+    static final int NOCHUNK = 13;
     static final int NOSPACE = 21;
     static final int EIO = 22;
-    static final int EINTR = 46;
 
     /** WRITE_CHUNK flag: the sender already holds the chunk's lock, so the master does not test it. */
     static final int CONTINUE_OPERATION = 2;
@@ -66,6 +69,9 @@ final class Messages {
 
     /** {@code protocol:8 chunk:64 version:32}: follows the flags, before the chunkservers. */
     private static final int LOOKUP_CHUNK_BYTES = 13;
+
+    /** The offset of the length in the reply to GETATTR, which is {@code id:32 attributes}. */
+    private static final int ATTRIBUTES_LENGTH_OFFSET = 4 + 27;
 
     private static final int FLOCK_COMMAND_OFFSET = 20;
     private static final int POSIX_COMMAND_OFFSET = 24;
@@ -112,7 +118,7 @@ final class Messages {
         return reply.payload().length == 5 ? u8(reply, 4) : OK;
     }
 
-    /** Returns the inode of a well-formed READ_CHUNK, WRITE_CHUNK, TRUNCATE or WRITE_CHUNK_END request. */
+    /** Returns the inode of a well-formed request for a chunk or a lock, of a TRUNCATE, or of an invalidation. */
     static long inode(Packet request) {
         return u32(request, request.type() == WRITE_CHUNK_END ? 12 : 4);
     }
@@ -166,6 +172,25 @@ final class Messages {
         byte[] payload = write.payload().clone();
         payload[12] |= (byte) flags;
         return new Packet(write.type(), payload);
+    }
+
+    /** Returns a WRITE_CHUNK that needs a new lock. */
+    static Packet withoutContinuation(Packet write) {
+        byte[] payload = write.payload().clone();
+        payload[12] &= (byte) ~CONTINUE_OPERATION;
+        return new Packet(write.type(), payload);
+    }
+
+    /** Builds the WRITE_CHUNK that locks the position of a WRITE_CHUNK_END, with the same message id. */
+    static Packet lockFor(Packet end) {
+        var payload = ByteBuffer.allocate(13).putInt(id(end)).put(end.payload(), 12, 8);
+        return new Packet(WRITE_CHUNK, payload.put((byte) USE_RESERVED_SPACE).array());
+    }
+
+    static Packet withEndedChunk(Packet end, long chunkId) {
+        return new Packet(
+                end.type(),
+                ByteBuffer.wrap(end.payload().clone()).putLong(4, chunkId).array());
     }
 
     /** Returns the chunk id in a WRITE_CHUNK_END request. */
@@ -338,49 +363,76 @@ final class Messages {
     }
 
     /**
-     * Returns whether the master may defer the reply until another owner unlocks: LOCK_SHARED, LOCK_EXCLUSIVE or POSIX
-     * SET.
+     * Returns whether a request may acquire a file lock. FLOCK has the commands 1 to 4 for that. POSIX_LOCK has 1 and 2,
+     * unless the type that follows is 0, which unlocks.
      */
-    static boolean isBlockingLock(Packet request) {
+    static boolean acquiresLock(Packet request) {
         return switch (request.type()) {
-            case FLOCK -> u8(request, FLOCK_COMMAND_OFFSET) == 2 || u8(request, FLOCK_COMMAND_OFFSET) == 4;
-            case POSIX_LOCK -> u8(request, POSIX_COMMAND_OFFSET) == 1;
+            case FLOCK -> Set.of(1, 2, 3, 4).contains(u8(request, FLOCK_COMMAND_OFFSET));
+            case POSIX_LOCK ->
+                Set.of(1, 2).contains(u8(request, POSIX_COMMAND_OFFSET)) && u8(request, POSIX_COMMAND_OFFSET + 1) != 0;
             default -> false;
         };
     }
 
-    /**
-     * Builds the request that causes the master to reply to a waiting lock request with EINTR (flocklocks.c;
-     * posixlocks.c).
-     */
-    static Packet interruptOf(Packet lock, int id) {
-        var payload = ByteBuffer.wrap(lock.payload().clone()).putInt(0, id);
-        if (lock.type() == FLOCK) {
-            payload.put(FLOCK_COMMAND_OFFSET, (byte) 5);
-        } else {
-            payload.put(POSIX_COMMAND_OFFSET, (byte) 3);
+    /** Builds a GETATTR {@code id:32 inode:32 opened:8 uid:32 gid:32} for an open file. It needs no permission. */
+    static Packet attributesQuery(int id, long inode) {
+        return new Packet(
+                GETATTR,
+                ByteBuffer.allocate(17)
+                        .putInt(id)
+                        .putInt((int) inode)
+                        .put((byte) 1)
+                        .array());
+    }
+
+    /** Returns the length in the reply to {@link #attributesQuery}; empty for an error, or if it is no regular file. */
+    static OptionalLong fileLength(Packet reply) {
+        // The attributes start with flags:8 type:4. The types are FILE, TRASH and SUSTAINED.
+        return reply.payload().length >= ATTRIBUTES_LENGTH_OFFSET + Long.BYTES
+                        && Set.of(1, 8, 9).contains(u8(reply, 5) >> 4)
+                ? OptionalLong.of(buffer(reply).getLong(ATTRIBUTES_LENGTH_OFFSET))
+                : OptionalLong.empty();
+    }
+
+    /** Builds a CHECK of one chunk. Unlike READ_CHUNK, it does not wait for the chunk's lock. */
+    static Packet chunkQuery(int id, Slot slot) {
+        return new Packet(
+                CHECK,
+                ByteBuffer.allocate(12)
+                        .putInt(id)
+                        .putInt((int) slot.inode())
+                        .putInt((int) slot.index())
+                        .array());
+    }
+
+    /** Returns the chunk id in the reply to {@link #chunkQuery}; 0 for a hole, and empty for an error. */
+    static OptionalLong queriedChunk(Packet reply) {
+        if (reply.payload().length >= 16) {
+            return OptionalLong.of(buffer(reply).getLong(4));
         }
-        return new Packet(lock.type(), payload.array());
+        return status(reply) == NOCHUNK ? OptionalLong.of(0) : OptionalLong.empty();
+    }
+
+    /** Builds the notification {@code 0:32 inode:32 length:64}, which also invalidates everything beyond the length. */
+    static Packet lengthNotification(long inode, long length) {
+        return new Packet(
+                LENGTH_HAS_CHANGED,
+                ByteBuffer.allocate(16)
+                        .putInt(0)
+                        .putInt((int) inode)
+                        .putLong(length)
+                        .array());
     }
 
     /**
-     * Returns the chunk position in a notification {@code 0:32 inode:32 index:32 chunk:64 version:32 length:64
-     * truncated:8 [range:64]}.
+     * Builds the notification of a truncation in the first chunk, which invalidates the whole file. It also sets the
+     * length, and so can hide the mount's own buffered data beyond it until the kernel next asks for the attributes.
      */
-    static Optional<Slot> changedSlot(Packet message) {
-        return message.type() == CHUNK_HAS_CHANGED && message.payload().length >= 33
-                ? Optional.of(new Slot(u32(message, 4), u32(message, 8)))
-                : Optional.empty();
-    }
-
-    /**
-     * Converts a notification into one that covers the whole chunk and does not affect the file's length
-     * (extrapackets.c).
-     */
-    static Packet invalidationOf(Packet notification) {
-        byte[] payload = Arrays.copyOf(notification.payload(), 33);
-        Arrays.fill(payload, 24, 33, (byte) 0);
-        return new Packet(CHUNK_HAS_CHANGED, payload);
+    static Packet invalidationOfFile(long inode, long firstChunkId, long length) {
+        Packet notification = invalidation(new Slot(inode, 0), firstChunkId);
+        buffer(notification).putLong(24, length).put(32, (byte) 1);
+        return notification;
     }
 
     /**

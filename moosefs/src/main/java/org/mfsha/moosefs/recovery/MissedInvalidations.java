@@ -26,6 +26,7 @@ final class MissedInvalidations {
     private final InheritedState inherited;
     private final LinkedHashMap<Slot, Long> chunks = new LinkedHashMap<>();
     private final Map<Long, Set<Slot>> slotsByInode = new HashMap<>();
+    private boolean overflowed;
 
     MissedInvalidations(InheritedState inherited) {
         this.inherited = inherited;
@@ -37,6 +38,7 @@ final class MissedInvalidations {
         if (chunks.containsKey(slot) || hasOtherOpener(session, slot)) {
             add(slot, chunkId);
             if (chunks.size() > CAPACITY) {
+                overflowed = true;
                 Slot oldest = chunks.pollFirstEntry().getKey();
                 requireNonNull(slotsByInode.get(oldest.inode())).remove(oldest);
                 slotsByInode.remove(oldest.inode(), Set.of());
@@ -63,10 +65,20 @@ final class MissedInvalidations {
      * has replaced by a duplicate, so that only a snapshot has the old chunk. In that case, the chunk index is removed.
      * The master would otherwise direct the other mounts to the snapshot's chunk (matoclserv.c,
      * matoclserv_fuse_write_chunk_end).
+     *
+     * @param mayBeOld whether the write may be older than this list. Its chunk may then have been replaced unnoticed.
+     *     The other mounts have invalidated that chunk when they reconnected, so they need no notification
      */
-    Packet forwardEnd(Packet end) {
-        boolean replaced = chunks.getOrDefault(Messages.endedSlot(end), 0L) > Messages.endedChunk(end);
+    Packet forwardEnd(Packet end, boolean mayBeOld) {
+        Slot slot = Messages.endedSlot(end);
+        Long current = chunks.get(slot);
+        boolean replaced = current == null ? mayBeOld && slot.index() >= 0 : current > Messages.endedChunk(end);
         return replaced ? Messages.withoutNotification(end) : end;
+    }
+
+    /** Returns whether older writes may have been dropped from the list, before or after the takeover. */
+    boolean mayBeIncomplete() {
+        return overflowed || inherited.recentWrites().size() >= InheritedState.MAX_RECENT_WRITES;
     }
 
     /** Returns the invalidations for a session that has just reconnected. */

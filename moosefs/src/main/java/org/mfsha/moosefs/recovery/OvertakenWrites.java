@@ -1,6 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -25,6 +26,9 @@ final class OvertakenWrites {
      * files are not failed.
      */
     private static final int MAX_FILES = 16_384;
+
+    /** Bounds the pairs of a session and a file in {@link #overtakenFiles}. Writes to further files are not failed. */
+    private static final int MAX_PAIRS = 65_536;
 
     private static final long RETRY_WINDOW = MooseConstants.MAX_RETRY_SLEEP.toNanos() + BufferedWrites.FOLLOW_UP_WINDOW;
 
@@ -52,6 +56,10 @@ final class OvertakenWrites {
      */
     private final Map<Writer, Long> retries = new HashMap<>();
 
+    /** By session, the files whose appends the proxy has not relayed: after its handover, or before its takeover. */
+    private final Map<Long, Set<Long>> overtakenFiles = new HashMap<>();
+
+    private int pairs;
     private long ownersGoneAt;
 
     OvertakenWrites(InheritedState inherited, Sessions sessions, ChunkLocks locks, long now) {
@@ -98,6 +106,35 @@ final class OvertakenWrites {
         }
     }
 
+    /** Records that another mount has appended to the file while this session may have had buffered data for it. */
+    void overtake(long session, long inode) {
+        if (pairs < MAX_PAIRS
+                && overtakenFiles.computeIfAbsent(session, _ -> new HashSet<>()).add(inode)) {
+            pairs++;
+        }
+    }
+
+    /** Returns whether {@link #overtake} has recorded this pair. */
+    boolean isOvertaken(long session, long inode) {
+        return overtakenFiles.getOrDefault(session, Set.of()).contains(inode);
+    }
+
+    /** Returns the files in which the session's older writes must fail. */
+    Set<Long> filesOf(long session) {
+        Set<Long> inodes = new HashSet<>(overtakenFiles.getOrDefault(session, Set.of()));
+        inherited
+                .cachedBy(session, files.keySet())
+                .filter(inode -> isLate(session, inode))
+                .forEach(inodes::add);
+        return inodes;
+    }
+
+    /** Records that the session has no buffered data from before the takeover, so that none of its writes fails. */
+    void forget(long session) {
+        overtakenFiles.remove(session);
+        arrivals.replace(session, -1);
+    }
+
     /**
      * Records that an append to the file is admitted before the writes of absent mounts have ended or timed out. Those
      * writes must fail from now on.
@@ -127,9 +164,10 @@ final class OvertakenWrites {
 
     private boolean isLate(long session, long inode) {
         Overtaking overtaking = files.get(inode);
-        return overtaking != null
-                && inherited.isOpen(session, inode)
-                && arrivals.getOrDefault(session, Integer.MAX_VALUE) >= overtaking.sessionsPresent;
+        return isOvertaken(session, inode)
+                || (overtaking != null
+                        && inherited.isOpen(session, inode)
+                        && arrivals.getOrDefault(session, Integer.MAX_VALUE) >= overtaking.sessionsPresent);
     }
 
     /**
@@ -141,7 +179,7 @@ final class OvertakenWrites {
             return false;
         }
         var writer = new Writer(request.session(), Messages.inode(request.packet));
-        boolean refused = usesOldLock(request)
+        boolean refused = locks.usesOldLock(request)
                 ? isLate(writer.session, writer.inode)
                 : request.type == Messages.WRITE_CHUNK && isFenced(writer.session, writer.inode, now);
         if (refused && request.type == Messages.WRITE_CHUNK) {
@@ -152,10 +190,9 @@ final class OvertakenWrites {
         return refused;
     }
 
-    private boolean usesOldLock(Request request) {
-        return request.type == Messages.WRITE_CHUNK_END
-                ? !locks.isHeld(request.session(), Messages.endedChunk(request.packet))
-                : request.continuesWrite() && !locks.isHeld(request.session(), request.slot.orElseThrow());
+    /** Returns whether the session may still retry a write that has to fail. */
+    boolean awaitsRetryOf(long session) {
+        return !retries.isEmpty() && retries.keySet().stream().anyMatch(writer -> writer.session == session);
     }
 
     void suspended(Suspension suspension) {

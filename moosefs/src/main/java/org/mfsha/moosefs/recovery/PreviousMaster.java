@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -14,7 +15,8 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
  *
  * <pre>
  * kind of takeover                      CHANGELOG_COMPLETE  REPLIES_DELIVERED  carriedOver
- * switchover; planned adoption          yes                 yes                usually all sessions
+ * switchover                            yes                 yes                usually all sessions
+ * planned adoption                      yes                 yes                none
  * switchover during a recovery          yes                 no                 sessions that had returned
  * crash, with a synchronous standby     yes                 no                 none
  * other crash; forced; rollback         no                  no                 none
@@ -32,6 +34,7 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
  * @param chunks what the takeover has done about its unfinished chunk operations; writes to undone chunks fail
  * @param carriedOver the sessions whose append reservations the new master has, so that no append waits for them
  * @param outage upper bound for how long the clients have been without a master
+ * @param absent the mounts that it had not recovered after its own takeover, as of its last report
  */
 public record PreviousMaster(
         InheritedState inherited,
@@ -39,7 +42,8 @@ public record PreviousMaster(
         ChunkResolution chunks,
         Set<Long> carriedOver,
         Set<Evidence> evidence,
-        Duration outage) {
+        Duration outage,
+        AbsentMounts absent) {
     /** A proven fact about how the previous master has stopped. Without it, the recovery assumes the worst. */
     public enum Evidence {
         /**
@@ -59,18 +63,42 @@ public record PreviousMaster(
     }
 
     /**
-     * Returns the sessions that disconnected while that master was still serving, each with the time since then. The
-     * result is empty after a switchover during a recovery. The proxy takes them for dead, and does not report them.
+     * Returns the sessions that disconnected while that master was still serving, each with the time since then. A
+     * switchover during a recovery adds no new ones. The proxy takes them for dead, and does not report them.
      * The recovery still gives them time to reconnect, so that it can fail their resent requests and overtaken writes.
      */
     public Map<Long, Duration> departed() {
-        if (!evidence.contains(Evidence.REPLIES_DELIVERED) || carriedOver.isEmpty()) {
-            return mounts.departed(outage, carriedOver);
-        }
-        // These were absent for a whole recovery, which has reported them. Appends have ignored them since.
-        Map<Long, Duration> departed = new HashMap<>(mounts.departed(outage, Set.of()));
-        departed.keySet().removeAll(carriedOver);
+        // After a complete switchover, these were absent for a whole recovery, which has reported them.
+        Set<Long> ignored = evidence.contains(Evidence.REPLIES_DELIVERED) ? Set.of() : carriedOver;
+        Map<Long, Duration> departed = new HashMap<>(mounts.departed(outage, ignored));
+        mounts.disconnectedFor().forEach((session, time) -> {
+            if (carriedOver.contains(session)) {
+                departed.put(session, time);
+            }
+        });
+        departed.keySet().removeAll(withKnownReservations());
         return departed;
+    }
+
+    /**
+     * Returns the sessions whose reservations the new master really has. A switchover during a recovery also lists the
+     * {@link #departed} ones in {@link #carriedOver}, so that no append waits for them.
+     */
+    Set<Long> withKnownReservations() {
+        Set<Long> known = new HashSet<>(carriedOver);
+        absent.mounts().stream()
+                .filter(AbsentMounts.Mount::hasUnknownReservations)
+                .forEach(mount -> known.remove(mount.session()));
+        return known;
+    }
+
+    /**
+     * Returns whether a mount of {@link #absent} has not returned since that report. If it has, its recorded replies
+     * could answer new requests.
+     */
+    boolean isStillAbsent(long session) {
+        return evidence.contains(Evidence.CHANGELOG_COMPLETE)
+                && inherited.roster().disconnected().contains(session);
     }
 
     /** Returns the sessions that may hold append reservations which the new master does not know. */

@@ -72,6 +72,21 @@ final class RecordedReplies {
     RecordedReplies(List<RecordedChange> changes, NameRequests requests, Sessions sessions) {
         this.requests = requests;
         this.sessions = sessions;
+        add(changes);
+    }
+
+    /** Replaces a session's changes by those that an earlier leader has reported. */
+    void replace(long session, List<RecordedChange> changes) {
+        forget(session);
+        add(changes);
+    }
+
+    /** Returns the changes that the session may still resend, newest first. */
+    List<RecordedChange> changesOf(long session) {
+        return of(session).stream().map(pending -> pending.change).toList();
+    }
+
+    private void add(List<RecordedChange> changes) {
         for (RecordedChange change : changes) {
             List<Pending> ofSession = bySession.computeIfAbsent(change.session(), _ -> new ArrayList<>());
             if (ofSession.size() < MAX_PER_SESSION) {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SequencedSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
@@ -28,12 +28,12 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
- * {@link #TIMEOUT} and {@link Client#FORCED_HANDOVER}.
+ * {@link #TIMEOUT} and {@link #HANDOVER_TIMEOUT}.
  *
  * <p>The caller reports every message, and calls {@link #tick} after each {@link #tickInterval}. When
- * {@link #isRecovered} becomes true, it stops accepting connections and calls {@link #startHandover}. The work
- * for a message or a connection does not grow with the number of sessions. That of a tick and of the reports does.
- * Not thread-safe.
+ * {@link #isRecovered} becomes true, it calls {@link #startHandover}. From then on, the policy keeps only the
+ * connections of {@link LateMounts}, until each has been recovered. The work for a message or a connection does not
+ * grow with the number of sessions. That of a tick and of the reports does. Not thread-safe.
  */
 public final class RecoveryPolicy {
     /**
@@ -51,8 +51,15 @@ public final class RecoveryPolicy {
     /** The number of connections, sessions, locks and requests that ticks visit in the time of one {@link #TICK}. */
     private static final int VISITS_PER_TICK = 250;
 
-    /** The length to which the handover fills mfsmaster's listen backlog, which holds 100 (matoclserv.c). */
-    static final int HANDOVER_BACKLOG = 8;
+    /**
+     * The longest wait for the replies that the proxy must see before a handover. The master answers a request that
+     * waits for a chunk within 30 s (matoclserv.c, CHUNK_WAIT_TIMEOUT), and the chunk's lock lasts 120 s.
+     */
+    static final long HANDOVER_TIMEOUT =
+            ChunkLocks.LOCK_TIMEOUT + Duration.ofSeconds(35).toNanos();
+
+    /** A read-only mount may not prolong the handover. At worst, it reconnects and resends harmless requests. */
+    private static final long READER_HANDOVER_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
     private final InheritedState inherited;
     private final long startedAt;
@@ -66,19 +73,11 @@ public final class RecoveryPolicy {
     private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites;
+    private final LateMounts late;
     private final Set<Client> clients = new LinkedHashSet<>();
     private final Map<Client, Long> unlocksInFlight = new HashMap<>();
     private final Deque<InheritedLocks.Lock> dueUnlocks = new ArrayDeque<>();
     private final Map<Long, Integer> connectionsBySession = new HashMap<>();
-
-    /** The clients whose handover has yet to start, in their order. */
-    private final SequencedSet<Client> staying = new LinkedHashSet<>();
-
-    /** The clients whose handover has started, but not finished. */
-    private final Set<Client> leaving = new LinkedHashSet<>();
-
-    /** The clients that have been handed over, until they and mfsmaster have closed the old connection. */
-    private final Set<Client> closing = new LinkedHashSet<>();
 
     /**
      * Whether each session is read-only, according to the master's reply to its registration. Contains only the
@@ -95,7 +94,7 @@ public final class RecoveryPolicy {
     private OptionalLong lastRequestAt = OptionalLong.empty();
     private long fullSpeedUntil;
     private long suspendedUntil;
-    private long releasedAt;
+    private long handoverStartedAt;
 
     /** Creates the policy. Call this when the master starts listening. */
     public RecoveryPolicy(PreviousMaster previous, long now) {
@@ -104,7 +103,6 @@ public final class RecoveryPolicy {
         this.startedAt = now;
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
-        this.releasedAt = now;
         this.deadline = now + TIMEOUT;
         this.absentReaders = new HashSet<>(inherited.readers());
         absentReaders.retainAll(inherited.readOnlySessions());
@@ -118,13 +116,87 @@ public final class RecoveryPolicy {
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
-        scheduler.reservationsCarriedOver(previous.carriedOver());
+        scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
         previous.chunks().undone().forEach(undone::add);
         previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
         if (previous.evidence().contains(Evidence.REPLIES_DELIVERED)) {
             resent.repliesDelivered();
         }
+        this.late = new LateMounts(previous, sessions, bufferedWrites, now);
+        previous.absent().mounts().forEach(mount -> inherit(mount, previous, now));
+    }
+
+    private void inherit(AbsentMounts.Mount mount, PreviousMaster previous, long now) {
+        long session = mount.session();
+        sessions.absentSince(
+                session, now - mount.absentFor().plus(previous.outage()).toNanos());
+        if (!previous.carriedOver().contains(session) || mount.hasUnknownReservations()) {
+            mount.overtakenFiles().forEach(inode -> scheduler.overtaken.overtake(session, inode));
+        }
+        if (previous.isStillAbsent(session)) {
+            resent.inherit(mount);
+        } else {
+            resent.inheritKinds(mount);
+        }
+    }
+
+    /** Returns what the next leader must know about the mounts that are still absent. */
+    public AbsentMounts absentMounts(long now) {
+        List<AbsentMounts.Mount> mounts = late.overdue(now)
+                .map(session -> new AbsentMounts.Mount(
+                        session,
+                        Duration.ofNanos(sessions.backoff(session, now)),
+                        resent.recordedOf(session),
+                        resent.unrecordedOf(session),
+                        late.hasUnknownReservations(session, now),
+                        Stream.concat(scheduler.overtaken.filesOf(session).stream(), undone.filesOf(session))
+                                .collect(Collectors.toSet())))
+                .toList();
+        return new AbsentMounts(mounts);
+    }
+
+    /** Returns whether the proxy needs to see new connections. */
+    public boolean needsLoans() {
+        return !handingOver || !late.isEmpty();
+    }
+
+    /** Returns whether the proxy needs to see a new connection of this session. */
+    public boolean needsLoan(long session) {
+        return !handingOver || late.contains(session);
+    }
+
+    /**
+     * Returns the sessions that may have buffered appends whose offsets this master does not know. Valid once
+     * {@link #isRecovered}. While there are any, the caller must report all appends to {@link #appended}.
+     */
+    public Set<Long> sessionsWithUnknownReservations(long now) {
+        return late.withUnknownReservations(now).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /**
+     * Records that the master has reserved an offset for an append after {@link #startHandover}. The caller must report
+     * it before any reply that the master has sent later.
+     */
+    public void appended(long appender, long inode, long now) {
+        inherited
+                .openers(inode)
+                .filter(session -> session != appender && late.hasUnknownReservations(session, now))
+                .forEach(session -> scheduler.overtaken.overtake(session, inode));
+    }
+
+    /** Records that a connection of the session does not pass through the proxy. Its state is then out of date. */
+    public void bypassed(long session) {
+        late.remove(session);
+        resent.forget(session);
+        resent.othersAreDirect();
+    }
+
+    /** Like {@link #bypassed}, for all sessions that have no connection through the proxy. */
+    public void bypassedByUnknown() {
+        late.sessions().stream()
+                .filter(session -> !connectionsBySession.containsKey(session))
+                .forEach(this::bypassed);
     }
 
     /**
@@ -140,29 +212,78 @@ public final class RecoveryPolicy {
         return scheduler.appendRisks(now);
     }
 
-    /** Adds a connection. The result identifies it in the other calls. */
-    public Client open(Client.Endpoint endpoint, long now) {
-        var client = new Client(endpoint, now);
+    /**
+     * Adds a connection whose client has just received the reply to its registration. The result identifies it in the
+     * other calls. If the policy does not need the connection, it hands it over within this call.
+     */
+    public Client open(Client.Endpoint endpoint, ClientSession accepted, long now) {
+        long session = accepted.id();
+        boolean readOnly = accepted.isReconnection() ? isReadOnly(session) : accepted.hasReadOnlyFlag();
+        var client = new Client(endpoint, accepted, readOnly, now);
+        if (!needsLoan(session)) {
+            endpoint.handOver();
+            return client;
+        }
         clients.add(client);
-        staying.addFirst(client);
+        registeredTotal++;
+        connectionsBySession.merge(session, 1, Integer::sum);
+        absentReaders.remove(session);
+        if (readOnly != isReadOnly(session) && readOnlyBySession.size() < Sessions.MAX_SESSIONS) {
+            readOnlyBySession.put(session, readOnly);
+        }
+        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
+        if (accepted.isReconnection() || isAwaited(session) || late.contains(session)) {
+            resume(client, now);
+        }
         return client;
     }
 
-    /** Removes a connection and its requests. Its session keeps its chunk locks, as it does in the master. */
-    public void close(Client client, long now) {
-        clients.remove(client);
-        staying.remove(client);
-        leaving.remove(client);
-        closing.remove(client);
-        resent.closed(client);
+    private void resume(Client client, long now) {
         long session = client.session();
-        boolean wasLast = client.isRegistered()
-                && connectionsBySession.computeIfPresent(session, (_, count) -> count > 1 ? count - 1 : null) == null;
-        if (wasLast
+        client.resumed = true;
+        client.recovering = true;
+        late.arrived(session, now);
+        scheduler.overtaken.arrived(session);
+        if (late.hasGivenUp(session, now)) {
+            scheduler.overtaken.forget(session);
+            resent.forget(session);
+        }
+        sessions.reconnected(session, now);
+        resent.reconnected(client, now);
+        if (client.isSupportedVersion() && !handingOver) {
+            missedInvalidations.of(session).forEach(invalidation -> client.refresh.send(invalidation, now));
+        }
+        if (client.isSupportedVersion() && hasMissedUnknownWrites(session, now)) {
+            client.refresh.invalidateAll(inherited.openFilesOf(session));
+        }
+    }
+
+    /** A mount that reconnects promptly has missed only the latest writes, which even an incomplete list has. */
+    private boolean hasMissedUnknownWrites(long session, long now) {
+        return late.contains(session)
+                && (handingOver
+                        || late.wasAbsentBefore(session)
+                        || (missedInvalidations.mayBeIncomplete() && sessions.haveHadTimeToReconnect(now)));
+    }
+
+    /**
+     * Removes a connection that has ended before its handover, with its requests. Its session keeps its chunk locks, as
+     * it does in the master.
+     */
+    public void close(Client client, long now) {
+        long session = client.session();
+        resent.closed(client);
+        if (connectionsBySession.getOrDefault(session, 0) == 1
                 && sessions.isConnected(session)
                 && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))) {
             sessions.disconnected(session, client.hasResentWrite(), now);
         }
+        remove(client, now);
+    }
+
+    private void remove(Client client, long now) {
+        clients.remove(client);
+        connectionsBySession.computeIfPresent(client.session(), (_, count) -> count > 1 ? count - 1 : null);
         client.requests().forEach(request -> forget(request, now));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
     }
@@ -170,71 +291,57 @@ public final class RecoveryPolicy {
     /**
      * Handles a message from the client.
      *
-     * @throws ProtocolException if the client has too many unanswered requests or sends overlapping REGISTER requests;
-     *     the caller must close the connection
+     * @throws ProtocolException if the client has too many unanswered requests; the caller must close the connection
      */
     public void onRequest(Client client, Packet packet, long now) throws ProtocolException {
-        if (!client.isRegistered() || !Messages.expectsReply(packet.type(), Messages.id(packet))) {
-            if (client.isRegistered() && Client.closesSession(packet)) {
+        if (!Messages.expectsReply(packet.type(), Messages.id(packet))) {
+            if (Client.closesSession(packet)) {
                 sessions.closed(client.session(), now);
                 inheritedLocks.unmounted(client.session());
+                late.remove(client.session());
             }
-            if (passesUntracked(client, packet)) {
-                client.endpoint.toMaster(packet);
-            }
-        } else if (!client.isHandedOver()) {
-            Optional<Packet> answer =
-                    resent.answer(client, packet, now).or(() -> undone.refusal(client.session(), packet));
-            if (answer.isPresent()) {
-                client.endpoint.toClient(answer.get());
-                return;
-            }
-            Request request = interpret(client, packet, now);
-            if (scheduler.overtaken.refuses(request, now)) {
-                scheduler.recordRisk(Messages.inode(packet), client.session());
-                client.endpoint.toClient(Messages.error(request.type, request.id, Messages.EIO));
-                return;
-            }
-            track(request, now);
-            noteArrival(request);
-            scheduler.submit(request, now);
-            if (client.writesSharedFile && staying.remove(client)) {
-                staying.addLast(client);
-            }
+            client.endpoint.toMaster(packet);
+            return;
         }
+        Optional<Packet> answer = resent.answer(client, packet, now).or(() -> undone.refusal(client.session(), packet));
+        if (answer.isPresent()) {
+            client.endpoint.toClient(answer.get());
+            return;
+        }
+        Request request = interpret(client, packet, now);
+        if (scheduler.overtaken.refuses(request, now)) {
+            client.endpoint.toClient(failOvertaken(request));
+            return;
+        }
+        track(request, now);
+        noteArrival(request);
+        scheduler.submit(request, now);
+    }
+
+    /** Reports a write that could overwrite another mount's appends, and returns its error. */
+    private Packet failOvertaken(Request write) {
+        scheduler.recordRisk(Messages.inode(write.packet), write.session());
+        return Messages.error(write.type, write.id, Messages.EIO);
     }
 
     /**
-     * Handles the start of a client message that is too long to buffer. Such messages never need to be delayed.
+     * Handles the start of a client message that is too long to buffer. The caller forwards it, because such messages
+     * never need to be delayed.
      *
-     * @return whether to forward it; otherwise the caller discards it, and the client resends it after the handover
      * @throws ProtocolException as for {@link #onRequest}
      */
-    public boolean onLongRequest(Client client, int type, int id, long now) throws ProtocolException {
-        Packet head = Client.headOf(type, id);
-        if (!client.isRegistered() || !Messages.expectsReply(type, id)) {
-            return passesUntracked(client, head);
-        }
-        if (!client.isHandedOver()) {
-            Request request = Request.opaque(client, head, now);
+    public void onLongRequest(Client client, int type, int id, long now) throws ProtocolException {
+        if (Messages.expectsReply(type, id)) {
+            Request request = Request.opaque(client, Client.headOf(type, id), now);
             track(request, now);
             request.forwarded(now);
         }
-        return !client.isHandedOver();
-    }
-
-    /** One-way messages of a session pass even after its handover, because the client does not resend them. */
-    private static boolean passesUntracked(Client client, Packet packet) throws ProtocolException {
-        if (!client.isRegistered()) {
-            client.unregisteredRequest(packet);
-            return !client.isHandedOver();
-        }
-        return true;
     }
 
     /** Handles a message from the master. */
     public void onReply(Client client, Packet reply, long now) {
-        if (!client.isHandedOver()) {
+        client.received(reply);
+        if (!client.refresh.onReply(reply, now)) {
             scheduler.snapshotReads.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
         }
     }
@@ -242,30 +349,18 @@ public final class RecoveryPolicy {
     private void dispatch(Client client, Packet reply, long now) {
         int id = Messages.id(reply);
         Optional<Request> request = client.request(id).filter(Request::isInFlight);
-        if (!client.isRegistered()) {
-            onUnregisteredReply(client, reply, now);
-        } else if (id == Client.INTERRUPT_ID) {
-            client.interruptAnswered();
-        } else if (id == Client.UNLOCK_ID) {
+        if (id == Client.UNLOCK_ID) {
             onUnlockReply(client, reply, now);
         } else if (request.isPresent()) {
             onReply(request.get(), reply, now);
         } else {
-            client.notification(reply);
             client.endpoint.toClient(reply);
-        }
-        if (leaving.contains(client)) {
-            advanceHandover(client, now);
         }
     }
 
     /** Records that a message from the master that was too long to buffer has been forwarded completely. */
     public void onLongReply(Client client, int id, long now) {
-        if (client.isRegistered()) {
-            client.request(id).filter(Request::isInFlight).ifPresent(request -> forget(request, now));
-        } else {
-            boolean _ = client.unregisteredReply(Client.headOf(Request.OPAQUE, id), this::isReadOnly);
-        }
+        client.request(id).filter(Request::isInFlight).ifPresent(request -> forget(request, now));
     }
 
     /**
@@ -286,27 +381,52 @@ public final class RecoveryPolicy {
         locks.expire(now);
         bufferedWrites.expire(now);
         scheduler.overtaken.expire(now);
+        clients.forEach(client -> advanceRecovery(client, now));
         scheduler.forwardDelayed(now);
         scheduler.snapshotReads.repeat(now);
         dueUnlocks.clear();
         dueUnlocks.addAll(inheritedLocks.expire(sessions, progress, now));
         clients.forEach(this::unlockNext);
         if (handingOver) {
-            // A flood of connections must not stop the handover, so single clients leave despite a full backlog.
-            // That must be rare: mfsmaster visits all locked files at each disconnection (flocklocks.c, 4.59).
-            boolean overdue = now - releasedAt >= MAX_TICK.toNanos();
-            handOverMore(overdue ? 1 : 0, now);
+            late.expire(now);
+            clients.stream().filter(client -> mayLeave(client, now)).toList().forEach(client -> handOver(client, now));
+        }
+    }
+
+    private boolean hasResentAll(Client client, long now) {
+        return client.isReadOnly() || !sessions.isCatchingUp(client.session(), now);
+    }
+
+    private void advanceRecovery(Client client, long now) {
+        long session = client.session();
+        if (!client.refresh.isFinished()) {
+            if (hasResentAll(client, now)) {
+                client.refresh.writesResent();
+            }
+            client.refresh.expire(client.requests(), now);
+        }
+        if (client.recovering
+                && client.refresh.isFinished()
+                && hasResentAll(client, now)
+                && !client.hasResentWrite()
+                && !bufferedWrites.hasWritesOf(session)
+                && !scheduler.overtaken.awaitsRetryOf(session)) {
+            client.recovering = false;
+            client.stageStartedAt = now;
+            late.remove(session);
         }
     }
 
     /** Returns the time until the next tick. It grows with a tick's work, so that ticks take a fixed share of time. */
     public Duration tickInterval() {
-        int visits =
-                clients.size() + inherited.readers().size() + inherited.writes().size() + delayedRequests();
+        int inheritedVisits = handingOver
+                ? 0
+                : inherited.readers().size() + inherited.writes().size();
+        int visits = clients.size() + inheritedVisits + delayedRequests();
         return TICK.multipliedBy(Math.min(1 + visits / VISITS_PER_TICK, MAX_TICK.dividedBy(TICK)));
     }
 
-    /** Records that the proxy has closed a new connection, because it could not serve it in time. */
+    /** Records that the master cannot accept all new connections, so that an absent mount may be trying to connect. */
     public void turnedAway(long now) {
         sessions.turnedAway(now);
     }
@@ -334,8 +454,8 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Returns whether the proxy is no longer needed. That is the case when the master would reply correctly to every
-     * request, or when {@link #TIMEOUT} has passed since the end of registration.
+     * Returns whether the handover may start. That is the case when the master would reply correctly to every
+     * connected client, or when {@link #TIMEOUT} has passed since the end of registration.
      */
     public boolean isRecovered(long now) {
         return scheduler.registration().settled()
@@ -394,9 +514,9 @@ public final class RecoveryPolicy {
     /** Describes the events other than chunk registration for which the proxy is still waiting. */
     public Stream<String> pendingWork(long now) {
         if (handingOver) {
-            return staying.isEmpty()
-                    ? clients.stream().flatMap(client -> client.describeInFlight(now))
-                    : Stream.of("mfsmaster to accept direct connections from " + staying.size() + " more clients");
+            return clients.stream()
+                    .filter(client -> !client.recovering)
+                    .flatMap(client -> client.describeInFlight(now));
         }
         Stream<String> absent = awaitedSessions()
                 .filter(session -> sessions.isPending(session, now))
@@ -416,36 +536,46 @@ public final class RecoveryPolicy {
                 .flatMap(events -> events);
     }
 
-    /** Starts the handover to direct connections. New connections must no longer reach the proxy. */
-    public void startHandover() {
+    /** Makes the following ticks hand each client over as soon as no rule needs to see its messages. */
+    public void startHandover(long now) {
         handingOver = true;
-
-        release(HANDOVER_BACKLOG);
+        handoverStartedAt = now;
+        scheduler.othersAreDirect();
+        resent.othersAreDirect();
     }
 
-    /**
-     * Hands more clients over; to be called after each {@link #TICK}. If all left at once, most would find mfsmaster's
-     * listen backlog full, and wait for seconds.
-     *
-     * @param backlog the number of connections in that backlog
-     */
-    public void handOver(int backlog, long now) {
-        // A client appears in the backlog only when it has noticed the end of its old connection.
-        handOverMore(HANDOVER_BACKLOG - Math.max(backlog, closing.size()), now);
+    /** Returns whether the handover has started, and only mounts that are still being recovered are left. */
+    public boolean isHandedOver() {
+        return handingOver && clients.stream().allMatch(client -> client.recovering);
     }
 
-    private void handOverMore(int count, long now) {
-        if (count > 0) {
-            release(count);
-            releasedAt = now;
+    private boolean mayLeave(Client client, long now) {
+        long waited = Math.min(now - handoverStartedAt, now - client.stageStartedAt);
+        if (client.recovering) {
+            return waited >= TIMEOUT;
         }
-        List.copyOf(leaving).forEach(client -> advanceHandover(client, now));
+        return waited >= (client.isReadOnly() ? READER_HANDOVER_TIMEOUT : HANDOVER_TIMEOUT)
+                || (!client.awaitsOwnReply() && client.requests().stream().noneMatch(this::needsProxy));
     }
 
-    private void release(int count) {
-        for (int i = 0; i < count && !staying.isEmpty(); i++) {
-            leaving.add(staying.removeFirst());
-        }
+    /** Returns false if the request is in the master, and any reply to it may go to the client unchanged. */
+    private boolean needsProxy(Request request) {
+        return !request.isInFlight()
+                || resentCreates.isVerifying(request)
+                || chunkRepair.isQuerying(request)
+                || scheduler.needsNewLock(request)
+                || (request.slot.isPresent() && !request.attempts.isFinal());
+    }
+
+    private void handOver(Client client, long now) {
+        // Only a timeout leaves delayed requests. The client would wait for them for ever.
+        client.requests().stream()
+                .filter(request -> !request.isInFlight())
+                .forEach(request -> request.send(request.packet));
+        late.remove(client.session());
+        resent.handedOver(client);
+        remove(client, now);
+        client.endpoint.handOver();
     }
 
     /** Sets the current {@link RegistrationPacer#turn}; empty while registration is not paced. */
@@ -453,9 +583,7 @@ public final class RecoveryPolicy {
         scheduler.updatePacing(turn);
     }
 
-    /**
-     * Returns the input of {@link RegistrationPacer}. Monitoring tools have no session, and do not count as clients.
-     */
+    /** Returns the input of {@link RegistrationPacer}. */
     public RegistrationPacer.Demand demand(long now) {
         return new RegistrationPacer.Demand(lastRequestAt, now - fullSpeedUntil < 0);
     }
@@ -470,7 +598,7 @@ public final class RecoveryPolicy {
         return scheduler.delayedTotal();
     }
 
-    /** Returns the total number of connections for which the master has accepted a session. */
+    /** Returns the total number of connections that the policy has kept for some time. */
     public long registeredTotal() {
         return registeredTotal;
     }
@@ -493,30 +621,6 @@ public final class RecoveryPolicy {
     private boolean isReadOnly(long session) {
         return readOnlyBySession.getOrDefault(
                 session, inherited.readOnlySessions().contains(session) || inherited.isNewSession(session));
-    }
-
-    private void onUnregisteredReply(Client client, Packet reply, long now) {
-        boolean reconnected = client.unregisteredReply(reply, this::isReadOnly);
-        client.endpoint.toClient(reply);
-        if (client.isRegistered()) {
-            registeredTotal++;
-            connectionsBySession.merge(client.session(), 1, Integer::sum);
-            absentReaders.remove(client.session());
-            if (client.isReadOnly() != isReadOnly(client.session())
-                    && readOnlyBySession.size() < Sessions.MAX_SESSIONS) {
-                readOnlyBySession.put(client.session(), client.isReadOnly());
-            }
-        }
-        // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
-        if (reconnected || (client.isRegistered() && isAwaited(client.session()))) {
-            client.resumed = true;
-            sessions.reconnected(client.session(), now);
-            resent.reconnected(client, now);
-            scheduler.overtaken.arrived(client.session());
-            if (client.isSupportedVersion()) {
-                missedInvalidations.of(client.session()).forEach(client.endpoint::toClient);
-            }
-        }
     }
 
     private void track(Request request, long now) throws ProtocolException {
@@ -553,7 +657,8 @@ public final class RecoveryPolicy {
             if (slot.isEmpty() && inheritedLocks.areAllLocated()) {
                 slot = Optional.of(Messages.endedSlot(packet)).filter(locks::isUnlocked);
             }
-            catchingUp = now - startedAt < ChunkLocks.LOCK_TIMEOUT && inherited.isOpen(session, Messages.inode(packet));
+            catchingUp = (now - startedAt < ChunkLocks.LOCK_TIMEOUT || client.recovering)
+                    && inherited.isOpen(session, Messages.inode(packet));
         }
         return new Request(client, packet, packet.type(), slot, catchingUp, now);
     }
@@ -579,7 +684,6 @@ public final class RecoveryPolicy {
         request.answered();
         if (request.truncates()) {
             missedInvalidations.truncated(request, reply);
-            request.client.truncated(Messages.inode(request.packet));
         }
         if (resentCreates.isVerifying(request)) {
             deliver(request, resentCreates.finish(request, reply));
@@ -588,15 +692,15 @@ public final class RecoveryPolicy {
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }
+        } else if (request.type == Messages.WRITE_CHUNK_END && reply.type() == Messages.WRITE_CHUNK + 1) {
+            onLockForEnd(request, reply, now);
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
             forget(request, now);
             request.client.endpoint.toClient(reply);
         } else if (request.type == Messages.WRITE_CHUNK_END) {
             onWriteEnded(request, reply, now);
         } else if (request.slot.isPresent()) {
-            onChunkReply(request, request.slot.get(), reply, now);
-        } else if (Messages.status(reply) == Messages.EINTR && request.client.takeInterruption(request)) {
-            scheduler.requeue(request);
+            onChunkReply(request, request.slot.get(), revokeIfOvertaken(request, reply), now);
         } else if (resent.discardsReply(request, reply, now)) {
             scheduler.requeue(request);
         } else if (request.type == Messages.LOOKUP) {
@@ -606,12 +710,46 @@ public final class RecoveryPolicy {
         }
     }
 
+    /** Continues with the end of a write for which {@link RequestScheduler#needsNewLock} has requested a lock. */
+    private void onLockForEnd(Request end, Packet reply, long now) {
+        long granted = Messages.grantedChunk(reply);
+        if (granted != 0) {
+            end.send(Messages.withEndedChunk(end.packet, granted));
+        } else if (Messages.isRetriedByClient(reply)) {
+            scheduler.retryLater(end, reply, now);
+        } else {
+            forget(end, now);
+            end.client.endpoint.toClient(Messages.error(end.type, end.id, Messages.EIO));
+        }
+    }
+
+    /**
+     * Returns whether another mount has appended while a write with older data was in progress. The proxy cannot delay
+     * the appends of a mount that it has handed over.
+     */
+    private boolean isOvertakenMeanwhile(Request write, Slot slot) {
+        return handingOver
+                && scheduler.overtaken.isOvertaken(write.session(), slot.inode())
+                && bufferedWrites.hasWrite(write.session(), slot);
+    }
+
+    /** Returns the reply, unless it grants a lock to an overtaken write. That lock is released again. */
+    private Packet revokeIfOvertaken(Request request, Packet reply) {
+        Slot slot = request.slot.orElseThrow();
+        long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
+        if (granted == 0 || !isOvertakenMeanwhile(request, slot)) {
+            return reply;
+        }
+        request.client.toMaster(Messages.unlock(Client.UNLOCK_ID, granted, slot.inode()));
+        return failOvertaken(request);
+    }
+
     private void onChunkReply(Request request, Slot slot, Packet reply, long now) {
         long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         locks.answered(request, slot);
         inheritedLocks.answered(request, slot, granted != 0, now);
         boolean premature = Messages.isPremature(reply);
-        boolean querying = premature && chunkRepair.starts(request, reply, now);
+        boolean querying = premature && !handingOver && chunkRepair.starts(request, reply, now);
         if (premature && !request.attempts.isFinal()) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             scheduler.retryLater(request, reply, now);
@@ -621,7 +759,6 @@ public final class RecoveryPolicy {
                 chunkRepair.granted(slot);
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
-                request.client.wrote(slot, granted);
                 missedInvalidations.written(request.session(), slot, granted);
             } else if (request.type == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
                 bufferedWrites.refused(request.session(), slot, now);
@@ -637,8 +774,11 @@ public final class RecoveryPolicy {
 
     private void onWriteEnded(Request end, Packet reply, long now) {
         long chunkId = Messages.endedChunk(end.packet);
+        boolean overtaken = isOvertakenMeanwhile(end, Messages.endedSlot(end.packet));
         Optional<Slot> held = locks.release(end.session(), chunkId);
-        held.ifPresent(slot -> bufferedWrites.ended(end, slot, now));
+        // The master grants the lock to a waiting request before it sends this reply, so another session may hold it.
+        held.or(() -> Optional.of(Messages.endedSlot(end.packet)).filter(_ -> handingOver))
+                .ifPresent(slot -> bufferedWrites.ended(end, slot, now));
         if (Messages.status(reply) == Messages.OK) {
             sessions.endedAWrite(end.session());
             if (held.isEmpty()) {
@@ -646,7 +786,7 @@ public final class RecoveryPolicy {
             }
         }
         forget(end, now);
-        end.client.endpoint.toClient(reply);
+        end.client.endpoint.toClient(overtaken ? failOvertaken(end) : reply);
         held.or(() -> end.slot).ifPresent(slot -> scheduler.forwardDelayed(slot, now));
     }
 
@@ -678,14 +818,14 @@ public final class RecoveryPolicy {
      * write (fs_writeend).
      */
     private void unlockNext(Client client) {
-        boolean usable = client.isRegistered() && !client.isReadOnly() && client.mayUnlock;
+        boolean usable = !client.isReadOnly() && client.mayUnlock;
         while (usable && !dueUnlocks.isEmpty() && !unlocksInFlight.containsKey(client)) {
             InheritedLocks.Lock lock = dueUnlocks.remove();
             if (inheritedLocks.mayUnlock(lock)) {
                 long chunkId = lock.write.chunkId();
                 unlocksInFlight.put(client, chunkId);
                 inheritedLocks.ending(chunkId, true);
-                client.endpoint.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
+                client.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
             }
         }
     }
@@ -702,15 +842,5 @@ public final class RecoveryPolicy {
                 unlockNext(client);
             }
         });
-    }
-
-    private void advanceHandover(Client client, long now) {
-        if (client.advanceHandover(now)) {
-            leaving.remove(client);
-            closing.add(client);
-            client.requests().forEach(request -> forget(request, now));
-            locks.handedOver(client.session(), now);
-            scheduler.handedOver(client.session(), now);
-        }
     }
 }

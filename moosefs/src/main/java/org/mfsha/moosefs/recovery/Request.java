@@ -57,7 +57,7 @@ final class Request {
      */
     void send(Packet message) {
         inFlight = true;
-        client.endpoint.toMaster(message);
+        client.toMaster(message);
     }
 
     void answered() {
@@ -86,11 +86,11 @@ final class Request {
     }
 
     boolean changesData() {
-        return type == Messages.WRITE_CHUNK || truncates();
+        return type == Messages.WRITE_CHUNK || type == Messages.WRITE_CHUNK_END || truncates();
     }
 
-    boolean isBlockingLock() {
-        return type != OPAQUE && Messages.isBlockingLock(packet);
+    boolean acquiresLock() {
+        return type != OPAQUE && Messages.acquiresLock(packet);
     }
 
     boolean continuesWrite() {

@@ -33,9 +33,6 @@ final class RequestScheduler {
     /** A CHECK changes nothing, and an operator needs it to investigate a slow registration. */
     private static final long CHECK_TIMEOUT = Duration.ofMinutes(1).toNanos();
 
-    /** The time allowed for a client to reconnect after its handover, which takes two round trips. */
-    static final long RECONNECT_WINDOW = Duration.ofMillis(50).toNanos();
-
     /**
      * The maximum number of appends of one mount that wait for an absent mount. Each occupies one of the mount's ten
      * threads (libfuse 3.12 and later, fuse_loop_mt.c), and its other operations need the rest.
@@ -72,10 +69,10 @@ final class RequestScheduler {
     /** The files that {@link #hasOpener} need not search again before the next tick. */
     private final Set<BlockedFile> blocked = new HashSet<>();
 
-    private final Map<Long, Long> reconnectingUntil = new HashMap<>();
     private final Map<Long, AppendRisks.File> filesAtRisk = new LinkedHashMap<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
+    private boolean othersAreDirect;
     private OptionalLong pacingTurn = OptionalLong.empty();
     private Set<Long> carriedOver = Set.of();
 
@@ -104,10 +101,6 @@ final class RequestScheduler {
 
     /** Forwards a new request, or delays it if it has to wait. */
     void submit(Request request, long now) {
-        if (request.changesData() && !request.client.writesSharedFile) {
-            request.client.writesSharedFile =
-                    inherited.readersOf(Messages.inode(request.packet)).anyMatch(opener -> opener != request.session());
-        }
         if (admits(request, now)) {
             forward(request, now);
         } else {
@@ -162,8 +155,8 @@ final class RequestScheduler {
     }
 
     /**
-     * Returns whether a WRITE_CHUNK_END is waiting in the proxy. The handover must not start then: the client would
-     * resend it directly to the master, where it would release another session's lock.
+     * Returns whether a WRITE_CHUNK_END is waiting in the proxy. The handover must not start then, because the proxy
+     * would no longer see the other session release its lock.
      */
     boolean delaysWriteEnd() {
         return delayed.stream().anyMatch(request -> request.type == Messages.WRITE_CHUNK_END);
@@ -184,10 +177,7 @@ final class RequestScheduler {
     }
 
     private boolean admits(Request request, long now) {
-        if (!request.client.isForwarding() || !request.attempts.isDue(pacingTurn, now)) {
-            return false;
-        }
-        if (request.changesData() && hasReconnectingOpener(Messages.inode(request.packet), now)) {
+        if (!request.attempts.isDue(pacingTurn, now) || request.client.refresh.delays(request)) {
             return false;
         }
         boolean ready = switch (request.type) {
@@ -207,23 +197,34 @@ final class RequestScheduler {
             default -> true;
         };
         return ready
-                && request.slot
-                        .map(slot -> locks.admits(request, slot) && inheritedLocks.admits(request, slot, now))
-                        .orElse(true);
+                && request.slot.map(slot -> admitsOnChunk(request, slot, now)).orElse(true);
     }
 
     private boolean hasAllCopies() {
         return registration.copiesExpected() > 0 && registration.copiesRegistered() == registration.copiesExpected();
     }
 
-    /** Records that the session is reconnecting, and receives no cache invalidations meanwhile. */
-    void handedOver(long session, long now) {
-        reconnectingUntil.put(session, now + RECONNECT_WINDOW);
+    private boolean admitsOnChunk(Request request, Slot slot, long now) {
+        return othersAreDirect
+                ? locks.hasRoomFor(request, slot)
+                : locks.admits(request, slot) && inheritedLocks.admits(request, slot, now);
     }
 
-    private boolean hasReconnectingOpener(long inode, long now) {
-        reconnectingUntil.values().removeIf(until -> now - until >= 0);
-        return reconnectingUntil.keySet().stream().anyMatch(session -> inherited.mayCache(session, inode));
+    /** Records that the proxy no longer sees all chunk locks. From now on, requests wait for them in the master. */
+    void othersAreDirect() {
+        othersAreDirect = true;
+        snapshotReads.stop();
+    }
+
+    /**
+     * Returns whether a request must get a new lock, because it relies on one that the recovery has released. The
+     * master does not check who owns a lock, so it would use or release that of another mount.
+     */
+    boolean needsNewLock(Request request) {
+        return othersAreDirect
+                && locks.usesOldLock(request)
+                && (request.type == Messages.WRITE_CHUNK
+                        || Messages.endedSlot(request.packet).index() >= 0);
     }
 
     private boolean reachesAllCaches(Request request, long now) {
@@ -378,7 +379,9 @@ final class RequestScheduler {
         if (!request.client.isReadOnly()) {
             request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         }
-        if (request.type == Messages.WRITE_CHUNK) {
+        if (needsNewLock(request)) {
+            packet = request.continuesWrite() ? Messages.withoutContinuation(packet) : Messages.lockFor(packet);
+        } else if (request.type == Messages.WRITE_CHUNK) {
             if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
                 packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
             }
@@ -391,7 +394,7 @@ final class RequestScheduler {
             inheritedLocks.snapshotForwarded();
             snapshotReads.enable();
         } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
-            packet = invalidations.forwardEnd(packet);
+            packet = invalidations.forwardEnd(packet, request.client.refresh.coversAllFiles());
         } else if (request.type == Messages.READ_CHUNK) {
             packet = snapshotReads.forward(request, now);
         } else if (request.reservesAppend()) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.recovery.AbsentMounts.Unrecorded;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
@@ -116,6 +117,10 @@ final class ResentRequests {
 
     private final Set<Name> exchanged = new HashSet<>();
     private final List<ResendReport.Failure> failures = new ArrayList<>();
+
+    /** The sessions that have missed an earlier takeover, of whose unrecorded changes only the kinds are known. */
+    private final Map<Long, Unrecorded> absentBefore = new HashMap<>();
+
     private boolean repliesDelivered;
     private int replayed;
     private int replayedCreates;
@@ -142,13 +147,66 @@ final class ResentRequests {
         repliesDelivered = true;
     }
 
+    /** Adds the changes that a mount may resend from before an earlier takeover. */
+    void inherit(AbsentMounts.Mount mount) {
+        absentBefore.put(mount.session(), mount.unrecorded());
+        recorded.replace(mount.session(), mount.recorded());
+    }
+
+    /**
+     * Like {@link #inherit}, for a mount that may have returned since the report. Its recorded replies could answer new
+     * requests, so those changes count as having no record.
+     */
+    void inheritKinds(AbsentMounts.Mount mount) {
+        Unrecorded kinds = mount.recorded().stream()
+                .map(RecordedChange::effect)
+                .map(effect -> new Unrecorded(
+                        effect.operation().isPresent(), effect.removes().isPresent()))
+                .reduce(mount.unrecorded(), Unrecorded::or);
+        absentBefore.put(mount.session(), kinds.or(unrecordedOf(mount.session())));
+    }
+
+    /** Returns the recorded changes that the session may still resend. */
+    List<RecordedChange> recordedOf(long session) {
+        return recorded.changesOf(session);
+    }
+
+    /** Returns the kinds of changes without a record that the session may resend. */
+    Unrecorded unrecordedOf(long session) {
+        return absentBefore.getOrDefault(
+                session,
+                new Unrecorded(
+                        !changes.complete() || !changes.operations().isEmpty(),
+                        !changes.removals().isEmpty()));
+    }
+
+    private Unrecorded inheritedOf(long session) {
+        return absentBefore.getOrDefault(session, Unrecorded.NONE);
+    }
+
+    /** Records that the proxy no longer sees all requests, so that any name may have been created again. */
+    void othersAreDirect() {
+        namesKnown = false;
+    }
+
+    /** Forgets the recorded changes of a session that may have got replies without the proxy. */
+    void forget(long session) {
+        recorded.forget(session);
+    }
+
     /** Records that the connection resumes a session. Only such connections resend requests. */
     void reconnected(Client client, long now) {
-        boolean missedReplies = !repliesDelivered || now - startedAt >= PROMPT_RECONNECTION;
+        boolean missedReplies = !repliesDelivered
+                || now - startedAt >= PROMPT_RECONNECTION
+                || absentBefore.containsKey(client.session());
         connections.put(client, new Connection(missedReplies));
         if (!missedReplies) {
             recorded.forget(client.session());
         }
+    }
+
+    void handedOver(Client client) {
+        connections.remove(client);
     }
 
     /** Records the end of a connection. Must be called while it still has its requests. */
@@ -268,13 +326,14 @@ final class ResentRequests {
     }
 
     private boolean mayResendRemoval(Name name, long session) {
-        return changes.removals().containsKey(name) && !changes.answered().test(session, name);
+        return inheritedOf(session).removals()
+                || (changes.removals().containsKey(name) && !changes.answered().test(session, name));
     }
 
     /** Returns whether another session may have created the removed name again. */
     private boolean mayBeForeign(Name name, long session) {
         Set<Long> known = users.get(name);
-        return known == null ? !namesKnown : !known.contains(session);
+        return known == null ? !namesKnown || inheritedOf(session).removals() : !known.contains(session);
     }
 
     private void used(Name name, long session) {
@@ -287,7 +346,9 @@ final class ResentRequests {
     private Optional<Integer> status(Effect effect, Connection connection, long session) {
         if (effect.operation().isPresent()) {
             Operation operation = effect.operation().get();
-            boolean logged = !changes.complete() || changes.operations().contains(operation);
+            boolean logged = !changes.complete()
+                    || changes.operations().contains(operation)
+                    || inheritedOf(session).operations();
             boolean executed = (connection.missedReplies && logged) || interrupted.contains(operation);
             return executed && connection.fails(operation) ? Optional.of(fail(effect, session)) : Optional.empty();
         }

@@ -70,6 +70,9 @@ final class Sessions {
     /** The time of disconnection of each session that disconnected before the outage and has not reconnected. */
     private final Map<Long, Long> departedAt = new HashMap<>();
 
+    /** For each session that has missed an earlier takeover too, the time since which its requests have failed. */
+    private final Map<Long, Long> absentSince = new HashMap<>();
+
     private final long overloadIgnoredAt;
     private long stragglersGoneAt;
     private Optional<Suspension> lastSuspension = Optional.empty();
@@ -82,7 +85,7 @@ final class Sessions {
         overloadIgnoredAt = now + MAX_OVERLOAD;
     }
 
-    /** Gives the absent sessions time for another attempt, because the proxy may have turned one of them away. */
+    /** Gives the absent sessions time for another attempt, because the master may have turned one of them away. */
     void turnedAway(long now) {
         if (now - overloadIgnoredAt < 0 && now - absent.goneAt < 0) {
             stragglersGoneAt = now + STRAGGLER_TIMEOUT + RECONNECT_INTERVAL;
@@ -108,6 +111,11 @@ final class Sessions {
         departedAt.put(id, at);
     }
 
+    /** Records that the session has had no master since the given time, before an earlier takeover. */
+    void absentSince(long id, long at) {
+        absentSince.put(id, at);
+    }
+
     /** Returns whether the session left while the previous master was serving, and has not reconnected. */
     boolean hasDeparted(long id) {
         return departedAt.containsKey(id);
@@ -130,8 +138,10 @@ final class Sessions {
         if (before.abandoned) {
             return;
         }
-        long since = hasDeparted(id) ? now - backoff(id, now) : failingSince(before, now);
+        long since =
+                hasDeparted(id) || absentSince.containsKey(id) ? now - backoff(id, now) : failingSince(before, now);
         departedAt.remove(id);
+        absentSince.remove(id);
         long disconnected = now - since;
         // The client sleeps one RETRY_STEP longer after each failed attempt. After n attempts, about n^2 / 2 steps have
         // therefore passed, and the next sleep lasts n steps.
@@ -214,6 +224,10 @@ final class Sessions {
      * client's count of attempts.
      */
     long backoff(long id, long now) {
+        Long since = absentSince.get(id);
+        if (since != null) {
+            return now - since;
+        }
         Long leftAt = departedAt.get(id);
         if (leftAt != null) {
             // The previous master may have noticed the departure only after the client had been silent for a while.

@@ -28,15 +28,21 @@ final class SnapshotReads {
     private final Map<Integer, Read> inFlight = new LinkedHashMap<>();
     private long sent;
     private boolean enabled;
+    private boolean stopped;
 
     /** Records that a locked chunk may belong to several files from now on. */
     void enable() {
         enabled = true;
     }
 
+    /** Leaves further reads unchanged, because one with an id of the proxy delays the handover of its client. */
+    void stop() {
+        stopped = true;
+    }
+
     /** Returns the message to send to the master for a READ_CHUNK request. */
     Packet forward(Request read, long now) {
-        if (!enabled) {
+        if (!enabled || stopped) {
             return read.packet;
         }
         int id = FIRST_ID + (int) (sent++ % ID_COUNT);

@@ -73,6 +73,13 @@ final class UndoneWrites {
         return Optional.empty();
     }
 
+    /** Returns the inodes of the files in which the session may have written to an undone chunk. */
+    Stream<Long> filesOf(long session) {
+        return byChunk.values().stream()
+                .filter(write -> write.undone.mayExist() && write.possibleWriters.contains(session))
+                .map(write -> write.undone.operation().inode());
+    }
+
     private static Packet error(Packet request) {
         return Messages.error(request.type(), Messages.id(request), Messages.EIO);
     }

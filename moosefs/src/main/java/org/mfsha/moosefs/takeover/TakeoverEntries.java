@@ -78,13 +78,6 @@ public final class TakeoverEntries implements AutoCloseable {
     public static final int INODE_RESERVATION_ENTRIES = 1_000;
 
     /**
-     * A mount that has been disconnected for this long no longer has buffered writes. It fails a write when it cannot
-     * reach the master in {@code mfsioretries} attempts (mastercomm.c, fs_sendandreceive; writedata.c, 3.0.117 and
-     * 4.59.2). The default of 30 attempts takes 131 s, and this time is enough for 370 attempts.
-     */
-    private static final long ABANDONED_AFTER_SECONDS = 3_600;
-
-    /**
      * The maximum number of client addresses that {@link #clientOf} lists. The text is sent in a heartbeat, which has
      * only 225 bytes for the addresses, the rejected entry and the remedy.
      */
@@ -442,16 +435,17 @@ public final class TakeoverEntries implements AutoCloseable {
         Set<Long> awaited = Stream.concat(open.sessions().stream(), exact ? Stream.of() : sessions.existing().stream())
                 .filter(id ->
                         nowSeconds - sessions.disconnectedSince(id, lastSeconds).orElse(nowSeconds)
-                                < ABANDONED_AFTER_SECONDS)
+                                < InheritedState.ABANDONED_AFTER.toSeconds())
                 .collect(Collectors.toUnmodifiableSet());
         return new InheritedState(
                         writes,
                         recent,
                         awaited,
-                        exact ? open : (_, _) -> true,
+                        exact ? open : open.withUnknownFiles(),
                         creations.inodes(sessions),
                         changes.changes(sessions, records),
                         locks.sleepingWrites(lastSeconds))
-                .withSessionDetails(sessions.readOnly(), sessions.newest(), sessions.absentAfter());
+                .withSessionDetails(sessions.readOnly(), sessions.newest(), sessions.absentAfter())
+                .withRoster(sessions.roster(lastSeconds));
     }
 }

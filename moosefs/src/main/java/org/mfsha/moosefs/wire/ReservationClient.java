@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
-import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -53,8 +52,8 @@ public final class ReservationClient {
 
     /** Provides privileged access to the master on this host. */
     public interface Access {
-        /** Connects to the client port from any source address. At most one connection is open at a time. */
-        Socket connectAs(Inet4Address source, Duration timeout) throws IOException;
+        /** Connects to the master as a client with any address. At most one connection is open at a time. */
+        PacketChannel.Connection connectAs(Inet4Address source, Duration timeout) throws IOException;
 
         /** Discards all further messages from the master to its current clients. */
         void muteClients() throws IOException;
@@ -293,7 +292,7 @@ public final class ReservationClient {
     }
 
     private PacketChannel connect(Inet4Address source) throws IOException {
-        return new PacketChannel(new TcpConnection(access.connectAs(source, remaining())), MAX_PAYLOAD_BYTES);
+        return new PacketChannel(access.connectAs(source, remaining()), MAX_PAYLOAD_BYTES);
     }
 
     private PayloadReader request(PacketChannel channel, int type, byte[] payload) throws IOException {

@@ -51,7 +51,7 @@ final class AppendReservationTest {
         Mount leaving = scenario.reconnect(1);
         Mount appender = scenario.reconnect(2);
         appender.assertDelayed(reserve(1, FILE));
-        Packet closeSession = ClientPackets.reconnect(1, 0);
+        Packet closeSession = new Packet(400, new byte[81]);
         closeSession.payload()[64] = 6;
 
         leaving.assertForwarded(closeSession);

@@ -10,23 +10,10 @@ import org.mfsha.moosefs.wire.Packet;
  * {@link Messages}.
  */
 final class ClientPackets {
-    static final int VERSION_4_59_2 = 0x043b04;
+    static final int NEW_SESSION = 2;
+    static final int RECONNECT = 3;
 
     private ClientPackets() {}
-
-    static Packet reconnect(long session, int version) {
-        return packet(
-                400,
-                buffer().put(new byte[64])
-                        .put((byte) 3)
-                        .putInt((int) session)
-                        .putInt(version)
-                        .putLong(1));
-    }
-
-    static Packet reconnectReply(int status) {
-        return packet(401, buffer().putInt(VERSION_4_59_2).putLong(9).put((byte) status));
-    }
 
     static Packet read(int id, int inode) {
         return packet(432, buffer().putInt(id).putInt(inode).putInt(0).put((byte) 0));
@@ -98,7 +85,7 @@ final class ClientPackets {
         return packet(492, buffer().putInt(id).putInt(5).putInt(77).putLong(88).put((byte) command));
     }
 
-    static Packet posixLock(int id, int command) {
+    static Packet posixLock(int id, int command, int type) {
         return packet(
                 494,
                 buffer().putInt(id)
@@ -107,7 +94,8 @@ final class ClientPackets {
                         .putLong(88)
                         .putInt(99)
                         .put((byte) command)
-                        .put(new byte[17]));
+                        .put((byte) type)
+                        .put(new byte[16]));
     }
 
     /** Builds a request whose content the proxy does not read. */
@@ -144,6 +132,22 @@ final class ClientPackets {
                         .put(new byte[14 * copies]));
     }
 
+    /** Builds the reply to GETATTR for a regular file. */
+    static Packet lengthReply(int id, long length) {
+        return packet(
+                409,
+                buffer().putInt(id)
+                        .putShort((short) 0x10)
+                        .put(new byte[25])
+                        .putLong(length)
+                        .put((byte) 0));
+    }
+
+    /** Builds the reply to the CHECK of one chunk. */
+    static Packet checkReply(int id, long chunk) {
+        return packet(441, buffer().putInt(id).putLong(chunk).putInt(1));
+    }
+
     static Packet createReply(int id, int openFlags, int inode) {
         return packet(483, attributes(buffer().putInt(id).put((byte) openFlags).putInt(inode)));
     }
@@ -159,6 +163,10 @@ final class ClientPackets {
                 .put((byte) truncated);
         Arrays.stream(range).forEach(payload::putInt);
         return packet(702, payload);
+    }
+
+    static Packet lengthChanged(int inode, long length) {
+        return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
     }
 
     private static ByteBuffer named(int id, String name) {

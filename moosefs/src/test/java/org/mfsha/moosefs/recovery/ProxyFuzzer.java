@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -50,13 +51,16 @@ public final class ProxyFuzzer {
             }
         }
         for (Connection connection : connections) {
-            scenario.policy.close(connection.mount.client, scenario.now);
+            connection.close();
         }
         assertThat(scenario.policy.delayedRequests()).isZero();
     }
 
     private void step(int action, int index, int argument, byte[] bytes) throws ProtocolException {
         Connection connection = connections[index];
+        if (action < 4 && connection.mount.handedOver) {
+            return;
+        }
         switch (action) {
             case 0 -> connection.requests.feed(frame(FIRST_TYPE + 2 * argument, bytes));
             case 1 -> connection.replies.feed(frame(FIRST_TYPE + 2 * argument + 1, bytes));
@@ -68,18 +72,27 @@ public final class ProxyFuzzer {
             }
             case 5 -> scenario.registration(PROGRESS.get(argument % PROGRESS.size()));
             case 6 -> replace(index, argument > 3, argument % 3 + 1);
-            default -> scenario.policy.startHandover();
+            default -> report(argument % 4, argument / 4 % 3 + 1);
         }
         assertThat(scenario.policy.pendingWork(scenario.now)).doesNotContain("");
     }
 
-    private void replace(int index, boolean registered, long session) {
-        scenario.policy.close(connections[index].mount.client, scenario.now);
-        connections[index] = new Connection(scenario.new Mount());
-        if (registered) {
-            connections[index].mount.clientSends(ClientPackets.reconnect(session, ClientPackets.VERSION_4_59_2));
-            connections[index].mount.masterSends(ClientPackets.reconnectReply(0));
+    private void report(int event, long session) {
+        switch (event) {
+            case 0 -> scenario.policy.startHandover(scenario.now);
+            case 1 -> scenario.policy.appended(session, 1, scenario.now);
+            case 2 -> scenario.policy.bypassed(session);
+            default ->
+                assertThat(scenario.policy.absentMounts(scenario.now).encode())
+                        .hasSizeLessThanOrEqualTo(AbsentMounts.MAX_BYTES);
         }
+    }
+
+    private void replace(int index, boolean reconnects, long session) {
+        connections[index].close();
+        int code = reconnects ? ClientPackets.RECONNECT : ClientPackets.NEW_SESSION;
+        connections[index] =
+                new Connection(scenario.new Mount(new ClientSession(session, code, new MooseVersion(4, 59, 2), 0)));
     }
 
     private static ByteBuffer frame(int type, byte[] payload) {
@@ -97,6 +110,12 @@ public final class ProxyFuzzer {
 
         Connection(Scenario.Mount mount) {
             this.mount = mount;
+        }
+
+        void close() {
+            if (!mount.handedOver) {
+                scenario.policy.close(mount.client, scenario.now);
+            }
         }
 
         private final class Direction implements Framer.Sink {
@@ -118,7 +137,7 @@ public final class ProxyFuzzer {
             @Override
             public void streamStarts(int type, int id) throws ProtocolException {
                 if (fromClient) {
-                    boolean _ = scenario.policy.onLongRequest(mount.client, type, id, scenario.now);
+                    scenario.policy.onLongRequest(mount.client, type, id, scenario.now);
                 }
             }
 

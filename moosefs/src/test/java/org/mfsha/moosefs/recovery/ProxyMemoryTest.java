@@ -63,4 +63,14 @@ class ProxyMemoryTest {
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isBetween(1L, (long) count * count);
         assertThat(locks.affects(5)).isTrue();
     }
+
+    @Test
+    void limitsTheOvertakenFilesOfAbsentMounts() {
+        var overtaken = new OvertakenWrites(
+                Scenario.inherited(Map.of(), Map.of()), new Sessions(Duration.ZERO, 0), new ChunkLocks(), 0);
+
+        LongStream.range(0, 70_000).forEach(inode -> overtaken.overtake(1, inode));
+
+        assertThat(overtaken.filesOf(1)).hasSize(65_536);
+    }
 }

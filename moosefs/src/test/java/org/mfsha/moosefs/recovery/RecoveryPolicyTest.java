@@ -262,15 +262,6 @@ final class RecoveryPolicyTest {
         }
 
         @Test
-        void countsTheMemoryOfAnUnansweredRegistration() throws ProtocolException {
-            Client client = scenario.new Mount().client;
-
-            client.unregisteredRequest(new Packet(Messages.REGISTER, new byte[20_000]));
-
-            assertThat(client.retainedBytes()).isGreaterThanOrEqualTo(20_000);
-        }
-
-        @Test
         void releasesTheMemoryOfAnsweredRequests() {
             first.assertForwarded(read(1, FILE));
             assertThat(first.client.retainedBytes()).isPositive();
@@ -321,12 +312,9 @@ final class RecoveryPolicyTest {
                             Map.of()),
                     true,
                     Duration.ZERO);
-            Mount mount = scenario.new Mount();
-            mount.assertForwarded(ClientPackets.reconnect(1, ClientPackets.VERSION_4_59_2));
+            Mount mount = scenario.new Mount(1);
 
-            mount.masterSends(ClientPackets.reconnectReply(0));
-
-            mount.assertClientReceived(ClientPackets.reconnectReply(0), chunkChanged(FILE, 0, 0, 0));
+            mount.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
         }
 
         @Test
@@ -337,12 +325,9 @@ final class RecoveryPolicyTest {
             writer.assertDelivered(chunkLocationReply(WRITE, 1, CHUNK, 2));
             writer.assertForwarded(writeEnd(1, FILE, CHUNK));
             writer.assertDelivered(status(END, 1, 0));
-            Mount late = scenario.new Mount();
-            late.assertForwarded(ClientPackets.reconnect(2, ClientPackets.VERSION_4_59_2));
+            Mount late = scenario.new Mount(2);
 
-            late.masterSends(ClientPackets.reconnectReply(0));
-
-            late.assertClientReceived(ClientPackets.reconnectReply(0), chunkChanged(FILE, 0, 0, 0));
+            late.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
         }
 
         @Test
@@ -416,16 +401,6 @@ final class RecoveryPolicyTest {
             creator.assertForwarded(ClientPackets.create(1, "new"));
             creator.assertDelivered(exists);
         }
-
-        @Test
-        void ignoresTheSessionIdOfARefusedReconnection() {
-            Mount impostor = scenario.new Mount();
-            impostor.assertForwarded(ClientPackets.reconnect(1, ClientPackets.VERSION_4_59_2));
-            impostor.assertDelivered(ClientPackets.reconnectReply(1));
-
-            impostor.assertForwarded(ClientPackets.create(1, "new"));
-            impostor.assertDelivered(exists);
-        }
     }
 
     @Nested
@@ -442,17 +417,6 @@ final class RecoveryPolicyTest {
             mount.assertDelivered(status(WRITE, 2, 45));
             mount.assertForwarded(Packet.empty(WRITE));
             mount.assertDelivered(Packet.empty(9_001));
-        }
-
-        @Test
-        void rejectsRegistrationWhileEarlierRegistrationIsUnanswered() {
-            Mount impostor = scenario.new Mount();
-            byte[] getRandom = new byte[65];
-            getRandom[64] = 1;
-            impostor.assertForwarded(new Packet(400, getRandom));
-
-            assertThatThrownBy(() -> impostor.clientSends(ClientPackets.reconnect(2, ClientPackets.VERSION_4_59_2)))
-                    .hasCauseInstanceOf(ProtocolException.class);
         }
 
         @Test

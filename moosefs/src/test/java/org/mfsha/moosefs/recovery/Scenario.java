@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -18,6 +19,7 @@ import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
@@ -38,6 +40,7 @@ final class Scenario {
     private Set<Long> carriedOver = Set.of();
     private Map<Long, Duration> disconnectedFor = Map.of();
     private ChunkResolution chunks = ChunkResolution.NONE;
+    private AbsentMounts absent = AbsentMounts.NONE;
 
     RecoveryPolicy policy;
     Registration.Progress registration = REGISTERING;
@@ -61,7 +64,8 @@ final class Scenario {
 
     private void restart() {
         var mounts = new PreviousMounts(Map.of(), disconnectedFor);
-        policy = new RecoveryPolicy(new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage), now);
+        policy = new RecoveryPolicy(
+                new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage, absent), now);
         advance(0);
     }
 
@@ -80,6 +84,11 @@ final class Scenario {
         restart();
     }
 
+    void restartWithAbsent(AbsentMounts mounts) {
+        absent = mounts;
+        restart();
+    }
+
     void restartWithRepliesDelivered() {
         evidence.add(Evidence.REPLIES_DELIVERED);
         restart();
@@ -88,13 +97,19 @@ final class Scenario {
     static InheritedState inherited(Map<Long, Set<Long>> openers, Map<Creation, Long> creations, OpenWrite... writes) {
         Set<Long> sessions = openers.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
         return new InheritedState(
-                List.of(writes),
-                List.of(),
-                sessions,
-                (session, inode) -> openers.getOrDefault(inode, Set.of()).contains(session),
-                creations,
-                RecentChanges.NONE,
-                Map.of());
+                List.of(writes), List.of(), sessions, new Openers(openers), creations, RecentChanges.NONE, Map.of());
+    }
+
+    record Openers(Map<Long, Set<Long>> byInode) implements InheritedState.OpenFiles {
+        @Override
+        public boolean isOpen(long session, long inode) {
+            return byInode.getOrDefault(inode, Set.of()).contains(session);
+        }
+
+        @Override
+        public void forEach(long session, LongConsumer action) {
+            byInode.keySet().stream().filter(inode -> isOpen(session, inode)).forEach(action::accept);
+        }
     }
 
     static OpenWrite openWrite(long chunk, long inode, boolean shared) {
@@ -120,19 +135,33 @@ final class Scenario {
         advance(0);
     }
 
+    void startHandover() {
+        policy.startHandover(now);
+        registration(FINISHED);
+    }
+
+    /** Reconnects a session, and asserts that the proxy sends nothing of its own. */
     Mount reconnect(long session) {
-        var mount = new Mount();
-        mount.assertForwarded(ClientPackets.reconnect(session, ClientPackets.VERSION_4_59_2));
-        mount.assertDelivered(ClientPackets.reconnectReply(0));
+        var mount = new Mount(session);
+        mount.assertMasterReceived();
+        mount.assertClientReceived();
         return mount;
     }
 
     /** A proxied client connection that records the packets sent to each side. */
     final class Mount implements Client.Endpoint {
-        final Client client = policy.open(this, now);
+        final Client client;
         final List<Packet> toMaster = new ArrayList<>();
         final List<Packet> toClient = new ArrayList<>();
         boolean handedOver;
+
+        Mount(long session) {
+            this(new ClientSession(session, ClientPackets.RECONNECT, new MooseVersion(4, 59, 2), 0));
+        }
+
+        Mount(ClientSession session) {
+            client = policy.open(this, session, now);
+        }
 
         @Override
         public void toMaster(Packet packet) {

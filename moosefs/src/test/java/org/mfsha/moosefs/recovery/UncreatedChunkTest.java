@@ -61,10 +61,8 @@ final class UncreatedChunkTest {
                 Duration.ZERO);
         scenario.registration(Scenario.FINISHED);
         scenario.advance(100_000);
-        mount = scenario.new Mount();
-        mount.assertForwarded(ClientPackets.reconnect(1, ClientPackets.VERSION_4_59_2));
-        mount.masterSends(ClientPackets.reconnectReply(0));
-        mount.toClient.clear(); // The reply, and cache invalidations.
+        mount = scenario.new Mount(1);
+        mount.toClient.clear(); // Cache invalidations.
     }
 
     private void refuseWrite(int status, int major, int missing, int endangered, long chunk) {

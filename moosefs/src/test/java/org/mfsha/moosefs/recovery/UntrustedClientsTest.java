@@ -8,7 +8,6 @@ import static org.mfsha.moosefs.recovery.ClientPackets.write;
 import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
 import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +18,12 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
-import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Tests that no client delays others beyond what its export permits, or keeps a recovery from ending. */
 final class UntrustedClientsTest {
@@ -72,12 +72,8 @@ final class UntrustedClientsTest {
     @CsvSource({"0x043b04, 1, true", "0x043b04, 0, false", "0x010600, 0, true"})
     void newSessionIsReadOnlyAccordingToItsFlagsAlsoAfterAReconnection(int version, byte flags, boolean readOnly) {
         Scenario scenario = withBothOpeners();
-        Mount first = scenario.new Mount();
-        first.assertForwarded(new Packet(
-                400,
-                ByteBuffer.allocate(77).put(64, (byte) 2).putInt(65, version).array()));
-        first.assertDelivered(new Packet(
-                401, ByteBuffer.allocate(57).putInt(4, 9).put(16, flags).array()));
+        Mount first = scenario
+        .new Mount(new ClientSession(9, ClientPackets.NEW_SESSION, MooseVersion.ofWire(version), flags));
 
         assertThat(first.client.isReadOnly()).isEqualTo(readOnly);
         assertThat(scenario.reconnect(9).client.isReadOnly()).isEqualTo(readOnly);
@@ -150,19 +146,44 @@ final class UntrustedClientsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 720", "2, 10"})
-    void handoverEndsAlthoughAClientAlwaysHasARequestInFlight(long session, long seconds) throws Exception {
+    @ValueSource(longs = {WRITER, READER})
+    void handoverEndsAlthoughAClientAlwaysHasARequestInFlight(long session) throws Exception {
         Scenario scenario = withBothOpeners();
         Mount mount = scenario.reconnect(session);
-        mount.assertForwarded(other(408, 1));
-        scenario.policy.startHandover();
+        scenario.advance(1_000);
+        scenario.policy.onLongRequest(mount.client, 408, 1, scenario.now);
 
-        for (int second = 0; second <= seconds; second++) {
-            assertThat(mount.handedOver).isFalse();
-            scenario.policy.onLongRequest(mount.client, 408, 1, scenario.now);
-            scenario.advance(1_000);
-        }
+        scenario.startHandover();
 
         assertThat(mount.handedOver).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 155", "2, 10"})
+    void handoverEndsAlthoughAClientUsesTheMessageIdsOfTheProxy(long session, long seconds) {
+        Scenario scenario = withBothOpeners();
+        Mount mount = scenario.reconnect(session);
+        scenario.advance(1_000);
+        mount.assertForwarded(other(408, -5));
+        scenario.startHandover();
+
+        scenario.advance(seconds * 1_000);
+
+        assertThat(mount.handedOver).isTrue();
+    }
+
+    @Test
+    void lateMountWhoseRecoveryStallsDelaysNoHandoverAndIsKeptForTenMinutes() {
+        Scenario scenario = withBothOpeners();
+        scenario.startHandover();
+        Mount mount = scenario.new Mount(WRITER);
+        assertThat(scenario.policy.isHandedOver()).isTrue();
+        mount.toMaster.clear();
+        mount.assertDelayed(ClientPackets.flock(1, 4));
+
+        scenario.advance(600_000);
+
+        assertThat(mount.handedOver).isTrue();
+        mount.assertMasterReceived(ClientPackets.flock(1, 4));
     }
 }

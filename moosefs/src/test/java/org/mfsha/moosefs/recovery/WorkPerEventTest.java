@@ -89,11 +89,7 @@ final class WorkPerEventTest {
 
         private void recover() {
             RecoveryPolicy policy = scenario.policy;
-            each("a reconnection", id -> {
-                mounts.put(id, scenario.new Mount());
-                exchange(
-                        id, ClientPackets.reconnect(id, ClientPackets.VERSION_4_59_2), ClientPackets.reconnectReply(0));
-            });
+            each("a reconnection", id -> mounts.put(id, scenario.new Mount(id)));
             each("an append", id -> mounts.get(id).clientSends(ClientPackets.reserve(1, id)));
             assertThat(policy.delayedRequests()).isEqualTo(size);
             scenario.now += Duration.ofSeconds(4).toNanos();
@@ -109,13 +105,12 @@ final class WorkPerEventTest {
                             id,
                             ClientPackets.write(2, id),
                             ClientPackets.chunkLocationReply(Messages.WRITE_CHUNK, 2, id, 2)));
-            steps.put("the start of the handover", StepCounter.count(policy::startHandover));
-            each("a handover and a disconnection", turn -> {
-                policy.handOver(0, scenario.now);
-                Scenario.Mount newest = mounts.get(size + 1 - turn);
-                assertThat(newest.handedOver).isTrue();
-                policy.close(newest.client, scenario.now);
-            });
+            each("the end of a write", id -> exchange(id, ClientPackets.writeEnd(2, id, id), ended));
+            scenario.now += Duration.ofSeconds(20).toNanos();
+            steps.put("the start of the handover", StepCounter.count(() -> policy.startHandover(scenario.now)));
+            each("a direct append", id -> policy.appended(0, id, scenario.now));
+            perMount("a handover", () -> scenario.registration(Scenario.FINISHED));
+            assertThat(mounts.values()).allMatch(mount -> mount.handedOver);
         }
 
         private void exchange(int id, Packet request, Packet reply) {

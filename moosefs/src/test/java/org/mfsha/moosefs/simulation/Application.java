@@ -59,6 +59,9 @@ final class Application {
     void start() {
         if (!started) {
             started = true;
+            if (kind == Kind.READER && simulation.hasLateMounts) {
+                mount.onReconnection.add(this::readUnderLock);
+            }
             step();
         }
     }
@@ -115,11 +118,17 @@ final class Application {
 
     private void read() {
         int cell = events.below(CELLS);
-        var check = simulation.ledger.startRead(file, cell);
+        var check = simulation.ledger.startRead(file, cell, false);
         file.read(cell, value -> {
             check.accept(value);
             next();
         });
+    }
+
+    private void readUnderLock() {
+        int cell = events.below(CELLS);
+        var fields = new Wire().u32(file.inode).u32(0).u64(0).u8(Wire.LOCK_SHARED);
+        call(Wire.FLOCK, fields, _ -> file.read(cell, simulation.ledger.startRead(file, cell, true)));
     }
 
     private void makeSnapshot() {

@@ -1,28 +1,24 @@
 package org.mfsha.moosefs.simulation;
 
-import java.util.HashSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.mfsha.moosefs.recovery.Client;
 import org.mfsha.moosefs.wire.Packet;
 
 /** A mount's connection to mfsmaster, either direct or through the proxy. */
 final class Connection implements Client.Endpoint {
+    /** The proxy's handlers for a lent connection. */
+    record Loan(Consumer<Packet> requests, Consumer<Packet> replies, Runnable end) {}
+
     final Mount mount;
     final Master master;
-
-    /** The ids of the requests that mfsmaster has executed, and whose replies the mount has yet to receive. */
-    final Set<Integer> executed = new HashSet<>();
 
     private final Simulation simulation;
     private final Events.Channel fromMount;
     private final Events.Channel toMount;
     private final Events.Channel toMaster;
     private final Events.Channel fromMaster;
-    private Optional<Consumer<Packet>> proxyRequests = Optional.empty();
-    private Optional<Consumer<Packet>> proxyReplies = Optional.empty();
-    private Runnable proxyClose = () -> {};
+    private Optional<Loan> loan = Optional.empty();
 
     Connection(Simulation simulation, Mount mount, Master master) {
         this.simulation = simulation;
@@ -35,20 +31,18 @@ final class Connection implements Client.Endpoint {
         fromMaster = events.new Channel(() -> 0);
     }
 
-    void interpose(Consumer<Packet> requests, Consumer<Packet> replies, Runnable close) {
-        proxyRequests = Optional.of(requests);
-        proxyReplies = Optional.of(replies);
-        proxyClose = close;
+    void lend(Loan handlers) {
+        loan = Optional.of(handlers);
     }
 
     boolean isProxied() {
-        return proxyRequests.isPresent();
+        return loan.isPresent();
     }
 
     void request(Packet packet) {
         fromMount.send(() -> {
             if (master.acceptsRequests()) {
-                proxyRequests.orElse(this::toMaster).accept(packet);
+                loan.map(Loan::requests).orElse(this::toMaster).accept(packet);
             }
         });
     }
@@ -56,7 +50,10 @@ final class Connection implements Client.Endpoint {
     void reply(Packet packet) {
         fromMaster.send(() -> {
             if (master.isAlive()) {
-                proxyReplies.orElse(this::toClient).accept(packet);
+                loan.map(Loan::replies).orElse(this::toClient).accept(packet);
+                if (packet.type() == Wire.REGISTER + 1) {
+                    simulation.leader().ifPresent(leader -> leader.borrow(this));
+                }
             }
         });
     }
@@ -87,20 +84,7 @@ final class Connection implements Client.Endpoint {
     @Override
     public void handOver() {
         simulation.events.trace(0, () -> "the proxy hands over " + mount);
-        mount.handedOverAt = simulation.events.now();
-        toMount.send(() -> {
-            if (master.isAlive()) {
-                simulation.ledger.require(
-                        executed.isEmpty(),
-                        Invariant.ONE_REPLY,
-                        0,
-                        () -> mount + " will resend the executed requests " + executed + ": " + mount.unanswered());
-                mount.disconnected(this);
-                fromMount.send(() -> {
-                    proxyClose.run();
-                    toMaster.send(() -> master.disconnect(this));
-                });
-            }
-        });
+        loan.ifPresent(ended -> ended.end.run());
+        loan = Optional.empty();
     }
 }

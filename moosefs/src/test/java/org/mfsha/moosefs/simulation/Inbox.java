@@ -92,12 +92,10 @@ final class Inbox {
     }
 
     /** Checks a removal before the master executes it. */
-    void removing(int inode, Connection connection) {
+    void removing(int inode) {
         // See docs/design/recovery.md. With asynchronous replication, the changelog may lack the removal.
         long snapshots = simulation.counters.getOrDefault("snapshots", 0L);
-        boolean excused = !simulation.settings.synchronous()
-                || (consumer.wasCutOff() && !connection.isProxied())
-                || snapshots > snapshotsAtRemoval;
+        boolean excused = !simulation.settings.synchronous() || snapshots > snapshotsAtRemoval;
         snapshotsAtRemoval = snapshots;
         simulation.ledger.require(
                 removed == 0 || removed == inode || excused,

@@ -20,7 +20,7 @@ enum Invariant {
     TWO_COPIES,
     /** Each part of a snapshot reads the same every time. */
     SNAPSHOTS_DO_NOT_CHANGE,
-    /** Each request gets one reply, and the handover causes no second execution. */
+    /** Each request gets one reply, also across the handover, and no mount gets a reply for the proxy. */
     ONE_REPLY,
     /** A resent removal does not remove a file that another mount has created since. */
     NO_REPEATED_REMOVAL,

@@ -1,17 +1,22 @@
 package org.mfsha.moosefs.simulation;
 
+import static java.util.Objects.requireNonNull;
 import static org.mfsha.moosefs.simulation.Events.MILLI;
 
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.ClientSession;
 import org.mfsha.moosefs.recovery.PlaceholderPolicy;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
@@ -23,6 +28,7 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Disks;
 import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
@@ -49,10 +55,12 @@ final class Leader {
     private final Map<Long, Duration> departed;
     private final Set<Long> awaitedClients;
     private final Set<Chunkserver> awaitedChunkservers;
+    private final Map<Connection, Client> clients = new HashMap<>();
+    private final Set<Mount> lateMounts = new HashSet<>();
+    private final Set<List<Long>> reportedAppends = new HashSet<>();
     private Registration.Progress progress = Registration.Progress.NONE;
     private OptionalLong drainingSince = OptionalLong.empty();
     private long lastMessageAt;
-    private int connections;
     private boolean handingOver;
 
     Leader(
@@ -61,7 +69,7 @@ final class Leader {
             InheritedState inherited,
             PreviousMounts mounts,
             ChunkResolution chunks,
-            boolean complete,
+            Set<Evidence> evidence,
             Set<Long> carriedOver,
             Predecessor predecessor) {
         this.simulation = simulation;
@@ -70,8 +78,9 @@ final class Leader {
         this.predecessor = predecessor;
         long now = events.now();
         var outage = Duration.ofNanos(now - predecessor.outageStart);
-        Set<Evidence> evidence = complete ? Set.of(Evidence.CHANGELOG_COMPLETE) : Set.of();
-        var previous = new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage);
+        AbsentMounts absent = simulation.fetchedAbsentMounts();
+        absent.mounts().forEach(_ -> simulation.count("absent mounts inherited"));
+        var previous = new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage, absent);
         policy = new RecoveryPolicy(previous, now);
         departed = previous.departed();
         notCarriedOver = previous.notCarriedOver();
@@ -88,33 +97,66 @@ final class Leader {
         tick();
     }
 
-    /** Puts the proxy into a new connection, unless mfsmaster has the client port. */
-    void accept(Connection connection) {
-        if (handingOver) {
+    /** Takes a connection whose session mfsmaster has just accepted, if the interposer lends it. */
+    void borrow(Connection connection) {
+        if (!policy.needsLoans()) {
             return;
         }
-        Client client = policy.open(connection, events.now());
-        connections++;
-        connection.interpose(
-                request -> {
-                    lastMessageAt = events.now();
-                    try {
-                        policy.onRequest(client, request, events.now());
-                    } catch (ProtocolException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
-                reply -> {
-                    policy.onReply(client, reply, events.now());
-                    OptionalLong session = client.resumedSession();
-                    if (session.isPresent() && awaitedClients.remove(session.getAsLong()) && awaitedClients.isEmpty()) {
-                        policy.allConnectionsRestored();
-                    }
-                },
-                () -> {
-                    connections--;
-                    policy.close(client, events.now());
-                });
+        long session = connection.mount.session;
+        connection.lend(new Connection.Loan(
+                request -> onRequest(requireNonNull(clients.get(connection)), request),
+                reply -> policy.onReply(requireNonNull(clients.get(connection)), reply, events.now()),
+                () -> clients.remove(connection)));
+        Client client = policy.open(connection, new ClientSession(session, Wire.RECONNECT, version(), 0), events.now());
+        if (connection.isProxied()) {
+            clients.put(connection, client);
+        }
+        if (handingOver) {
+            simulation.count("returns after the handover");
+            lateMounts.add(connection.mount);
+        }
+        if (awaitedClients.remove(session) && awaitedClients.isEmpty()) {
+            policy.allConnectionsRestored();
+        }
+    }
+
+    private void onRequest(Client client, Packet request) {
+        lastMessageAt = events.now();
+        try {
+            policy.onRequest(client, request, events.now());
+        } catch (ProtocolException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Reports an append as the interposer does, which leaves repetitions out. */
+    void appended(long session, long inode) {
+        if (handingOver
+                && !policy.sessionsWithUnknownReservations(events.now()).isEmpty()
+                && reportedAppends.add(List.of(session, inode))) {
+            policy.appended(session, inode, events.now());
+        }
+    }
+
+    /** Returns whether the mount has returned after the handover, and is still lent. No append can wait for it. */
+    boolean isRecoveringLate(Mount mount) {
+        return lateMounts.contains(mount) && clients.keySet().stream().anyMatch(lent -> lent.mount.equals(mount));
+    }
+
+    /** Returns whether the handover has started, and the mount had had its time to reconnect. */
+    boolean hasStoppedAwaiting(Mount mount) {
+        return handingOver
+                && (!predecessor.clients.contains(mount.session)
+                        || events.now() - master.startedAt >= 15 * Events.SECOND);
+    }
+
+    boolean isHandingOver() {
+        return handingOver;
+    }
+
+    /** Returns what a standby fetches. */
+    byte[] absentMounts() {
+        return policy.absentMounts(events.now()).encode();
     }
 
     private void poll() {
@@ -171,7 +213,7 @@ final class Leader {
     }
 
     private void tick() {
-        if (!master.isAlive() || hasFinished()) {
+        if (!master.isAlive() || (hasFinished() && !policy.needsLoans())) {
             return;
         }
         long now = events.now();
@@ -183,14 +225,12 @@ final class Leader {
             if (!handingOver && policy.isRecovered(now)) {
                 events.trace(0, () -> "the handover starts");
                 handingOver = true;
-                policy.startHandover();
+                policy.startHandover(now);
             }
         }
         // The proxy ticks every 5 ms. Fewer ticks during long waits make the runs much faster.
         long idle = now - lastMessageAt;
-        events.after(
-                handingOver || idle < 20 * MILLI ? 5 * MILLI : idle < Events.SECOND ? 40 * MILLI : 100 * MILLI,
-                this::tick);
+        events.after(idle < 20 * MILLI ? 5 * MILLI : idle < Events.SECOND ? 40 * MILLI : 100 * MILLI, this::tick);
     }
 
     boolean hasDeparted(Mount mount) {
@@ -198,7 +238,7 @@ final class Leader {
     }
 
     boolean hasFinished() {
-        return handingOver && connections == 0;
+        return handingOver && clients.isEmpty();
     }
 
     String waitingFor() {
@@ -214,25 +254,21 @@ final class Leader {
     }
 
     /** Returns the sessions for which a switchover cannot carry all reservations over. */
-    Set<Long> sessionsWithUnknownReservations(Set<Long> connected) {
-        return handingOver
-                ? risks().absentSessions().stream()
-                        .filter(session -> !connected.contains(session))
-                        .collect(Collectors.toSet())
-                : notCarriedOver;
+    Set<Long> sessionsWithUnknownReservations() {
+        return handingOver ? policy.sessionsWithUnknownReservations(events.now()) : notCarriedOver;
     }
 
     /** Adds the peers that this leader still awaits, and the outage that its clients may not have overcome. */
     Predecessor withAwaitedPeers(Predecessor current) {
         Set<Chunkserver> servers = new HashSet<>(current.chunkservers);
-        Set<Long> clients = new HashSet<>(current.clients);
+        Set<Long> sessions = new HashSet<>(current.clients);
         if (!progress.finished()) {
             servers.addAll(awaitedChunkservers);
         }
         if (!handingOver) {
-            clients.addAll(predecessor.clients);
+            sessions.addAll(predecessor.clients);
         }
         long earlierOutage = policy.unresolvedOutage(events.now()).toNanos();
-        return new Predecessor(servers, clients, current.lostHost, current.outageStart - earlierOutage);
+        return new Predecessor(servers, sessions, current.lostHost, current.outageStart - earlierOutage);
     }
 }

@@ -23,6 +23,9 @@ final class Ledger {
     /** How long a cache invalidation may be under way: it is sent together with the writer's reply. */
     private static final long INVALIDATION_TIME = 60 * MILLI;
 
+    /** How long the proxy may need to ask for the chunks of a late mount's files. */
+    private static final long QUERY_TIME = 150 * MILLI;
+
     private static final Set<Invariant> CONTENT = Set.of(
             Invariant.WRITES_SURVIVE,
             Invariant.NO_STALE_READ,
@@ -92,7 +95,7 @@ final class Ledger {
     private final Map<Integer, Long> releasedAt = new HashMap<>();
     private final Map<Integer, Long> releasedSinceTakeoverAt = new HashMap<>();
     private final Map<Integer, Long> truncatedAt = new HashMap<>();
-    private final Set<OpenFile> overtakenFiles = new HashSet<>();
+    private final Map<OpenFile, Long> overtakenAt = new HashMap<>();
     private final Map<Mount, Long> leftAt = new HashMap<>();
     private boolean errorsExpected;
     private long lastValue;
@@ -208,8 +211,8 @@ final class Ledger {
         simulation.count("appends");
         appended.add(file.inode);
         simulation.mounts.stream()
-                .filter(mount -> isAbsent(mount) && mount.hasOpen(file.inode))
-                .forEach(mount -> overtakenFiles.add(mount.files.get(file.inode)));
+                .filter(mount -> !mount.equals(file.mount) && isAbsent(mount) && mount.hasOpen(file.inode))
+                .forEach(mount -> overtakenAt.putIfAbsent(mount.files.get(file.inode), events.now()));
         for (Change earlier : history(file.inode, cell)) {
             Optional<String> excuse = excuseForOverwriting(earlier);
             require(
@@ -217,7 +220,7 @@ final class Ledger {
                     Invariant.APPENDS_SURVIVE,
                     file.inode,
                     () -> file.mount + " overwrites " + earlier + ", which " + earlier.file.mount + " appended");
-            earlier.fenced = isAbsent(earlier.file.mount) && !earlier.sleepsUncounted && !earlier.missed;
+            earlier.fenced |= isAbsent(earlier.file.mount) && !earlier.sleepsUncounted && !earlier.missed;
             if (!earlier.fenced) {
                 overwritten.add(new Cell(file.inode, cell));
             }
@@ -227,10 +230,17 @@ final class Ledger {
     }
 
     private boolean isAbsent(Mount mount) {
-        return mount.wasCutOff() && mount.registeredAt < simulation.master().startedAt;
+        return mount.wasCutOff() && (mount.registeredAt < simulation.master().startedAt || isRecoveringLate(mount));
     }
 
-    /** Only the proxy that has admitted the other append can fail the overtaken ones. */
+    private boolean isRecoveringLate(Mount mount) {
+        return simulation
+                .leader()
+                .filter(leader -> leader.isRecoveringLate(mount))
+                .isPresent();
+    }
+
+    /** The next leader does not know of a first append after the last report of the absent mounts. */
     private void endFences(OpenFile file) {
         changes.getOrDefault(file.inode, new TreeMap<>()).values().stream()
                 .flatMap(List::stream)
@@ -272,6 +282,14 @@ final class Ledger {
         int inode = append.file.inode;
         if (victim.isDead() || append.file.hasFailed()) {
             return Optional.of("its mount died or got an error");
+        }
+        if (append.fenced
+                || (isAbsent(victim)
+                        && simulation
+                                .leader()
+                                .filter(leader -> leader.hasStoppedAwaiting(victim))
+                                .isPresent())) {
+            return Optional.of("its mount must get an error");
         }
         if (isAbsent(victim)
                 && simulation
@@ -325,7 +343,6 @@ final class Ledger {
     void truncationExecuted(int inode) {
         simulation.count("truncations");
         truncatedAt.put(inode, events.now());
-        excuseHandovers(inode, events.now());
     }
 
     /** Records that fsync would now return. */
@@ -336,7 +353,6 @@ final class Ledger {
                 change.file.inode,
                 () -> change.file.mount + " gets no error for " + change + ", whose offset another append has");
         change.confirmedAt = events.now();
-        excuseHandovers(change.file.inode, change.lockedAt);
         int inode = change.file.inode;
         Metadata metadata = simulation.master().metadata;
         long id = metadata.chunkAt(inode, change.cell / simulation.settings.cellsPerChunk());
@@ -346,24 +362,17 @@ final class Ledger {
         }
     }
 
-    /** A mount misses a write or truncation that starts and ends while it reconnects for its handover. */
-    private void excuseHandovers(int inode, long startedAt) {
-        for (Mount mount : simulation.mounts) {
-            if (mount.handedOverAt > simulation.master().startedAt
-                    && startedAt >= mount.handedOverAt
-                    && (startedAt <= mount.registeredAt || mount.registeredAt < mount.handedOverAt)) {
-                Optional.ofNullable(mount.files.get(inode)).ifPresent(OpenFile::dropCaches);
-            }
-        }
-    }
-
     /**
      * Finds the commands that the crash has interrupted. A chunkserver that alone has executed a lost one can return
      * with the version that the next master assigns to the other copies.
      */
     void masterStarted(Metadata metadata) {
         releasedAt.putAll(releasedSinceTakeoverAt);
-        overtakenFiles.forEach(this::endFences);
+        overtakenAt.forEach((file, time) -> {
+            if (time >= simulation.fetchedAt) {
+                endFences(file);
+            }
+        });
         metadata.files.forEach((inode, file) -> file.chunks.values().forEach(id -> {
             int version = metadata.chunk(id).version;
             if (!copies(id, version).isEmpty() && !copies(id, version + 1).isEmpty()) {
@@ -408,30 +417,31 @@ final class Ledger {
         }
     }
 
-    /** Empties the caches that are known to be stale after a reconnection. */
+    /** Empties the caches of a mount that has missed a truncation, and returns before the handover. */
     void reconnected(Mount mount, Connection connection) {
-        boolean handover = mount.handedOverAt >= connection.master.startedAt;
         long lateness = events.now() - connection.master.startedAt;
         for (OpenFile file : mount.files.values()) {
-            if (!connection.isProxied() && mount.handedOverAt < connection.master.startedAt) {
-                endFences(file);
-            }
             long truncation = truncatedAt.getOrDefault(file.inode, Long.MIN_VALUE);
-            boolean missedTruncation = !handover
+            if (!isRecoveringLate(mount)
                     && truncation > mount.lostMasterAt - INVALIDATION_TIME
-                    && (truncation < connection.master.startedAt || lateness >= 2_400 * MILLI);
-            if (missedTruncation || (!handover && events.now() - mount.lostMasterAt >= 15 * Events.SECOND)) {
+                    && (truncation < connection.master.startedAt || lateness >= 2_400 * MILLI)) {
                 file.dropCaches();
             }
         }
     }
 
-    /** Returns the check for the value that a read returns. A mount without a master reads its caches unchecked. */
-    LongConsumer startRead(OpenFile file, int cell) {
-        long confirmedBy = events.now() - INVALIDATION_TIME;
-        boolean informed = file.mount.isConnected() && file.mount.registeredAt < confirmedBy;
+    /**
+     * Returns the check for the value that a read returns. A mount without a master reads its caches unchecked. So does
+     * one that has just reconnected, unless it has taken a file lock.
+     */
+    LongConsumer startRead(OpenFile file, int cell, boolean locked) {
+        long confirmedBy = events.now() - INVALIDATION_TIME - (simulation.hasLateMounts ? Mount.INVALIDATION_LAG : 0);
+        long refreshedAt = file.mount.registeredAt + (file.mount.wasCutOff() ? QUERY_TIME : 0);
+        // This model holds replies behind the proxy, where a grant catches up with the invalidations.
+        boolean waited = locked && !simulation.master().hasHeldReplies();
+        boolean informed = file.mount.isConnected() && (waited || refreshedAt < confirmedBy);
         return value -> {
-            simulation.count("reads");
+            simulation.count(locked ? "reads under a lock" : "reads");
             require(
                     !informed || isCurrent(history(file.inode, cell), value, confirmedBy),
                     Invariant.NO_STALE_READ,
@@ -535,7 +545,7 @@ final class Ledger {
     void failed(OpenFile file, String operation) {
         simulation.count("errors");
         require(
-                errorsExpected || overtakenFiles.contains(file),
+                errorsExpected || overtakenAt.containsKey(file),
                 Invariant.NO_ERROR,
                 snapshotSources.getOrDefault(file.inode, file.inode),
                 () -> file.mount + " reports an error for " + operation + " of inode " + file.inode);

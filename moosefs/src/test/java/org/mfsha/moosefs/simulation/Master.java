@@ -155,9 +155,12 @@ final class Master {
                     .u8(Wire.OK)
                     .packet(Wire.REGISTER + 1));
         } else if (clients.contains(connection)) { // A request can be in flight when its connection is closed.
-            simulation.names.ifPresentOrElse(
-                    names -> connection.reply(names.execute(this, connection, packet)),
-                    () -> execute(new Request(connection, packet)));
+            simulation
+                    .names
+                    .filter(_ -> Wire.id(packet) > 0)
+                    .ifPresentOrElse(
+                            names -> connection.reply(names.execute(this, connection, packet)),
+                            () -> execute(new Request(connection, packet)));
         }
     }
 
@@ -165,6 +168,8 @@ final class Master {
         ByteBuffer in = Wire.fields(request.packet);
         switch (request.packet.type()) {
             case Wire.GET_VERSION -> reply(request, new Wire().u32(Wire.version(simulation.settings.major())));
+            case Wire.GETATTR -> reply(request, attributes(in.getInt()));
+            case Wire.FLOCK -> reply(request, new Wire().u8(Wire.OK)); // All locks are shared.
             case Wire.READ_CHUNK -> read(request, in.getInt(), in.getInt());
             case Wire.WRITE_CHUNK -> write(request, in.getInt(), in.getInt(), in.get());
             case Wire.WRITE_CHUNK_END -> endWrite(request, in);
@@ -184,6 +189,12 @@ final class Master {
         }
     }
 
+    /** Returns the type "file" and the length. The files of the {@link Inbox} have no content. */
+    private Wire attributes(int inode) {
+        long length = metadata.files.containsKey(inode) ? metadata.file(inode).length : 0;
+        return new Wire().u8(0).u8(1 << 4).zeros(25).u64(length).u8(0);
+    }
+
     private void createInInbox(Request request) {
         if (metadata.inbox != 0) {
             refuse(request, 0, Wire.EEXIST);
@@ -192,7 +203,7 @@ final class Master {
         int inode = simulation.newInode();
         log(0, "CREATE(1," + Inbox.NAME + ",1,420,0,0,0,0):" + inode, state -> state.inbox = inode);
         logWithPrevious("ACQUIRE(" + request.connection.mount.session + "," + inode + ")");
-        confirm(request, new Wire().u8(Wire.OK));
+        reply(request, new Wire().u8(Wire.OK));
     }
 
     /** The entries of one request leave the host in one packet. */
@@ -205,21 +216,13 @@ final class Master {
             refuse(request, 0, Wire.ENOENT);
             return;
         }
-        simulation.inbox.orElseThrow().removing(metadata.inbox, request.connection);
+        simulation.inbox.orElseThrow().removing(metadata.inbox);
         log(0, "UNLINK(1," + Inbox.NAME + "):" + metadata.inbox, state -> state.inbox = 0);
-        confirm(request, new Wire().u8(Wire.OK));
+        reply(request, new Wire().u8(Wire.OK));
     }
 
     private void reply(Request request, Wire fields) {
         request.connection.reply(fields.packet(request.packet.type() + 1, Wire.id(request.packet)));
-    }
-
-    /** Replies to a request that has changed something. */
-    private void confirm(Request request, Wire fields) {
-        if (Wire.id(request.packet) > 0 && request.packet.type() != Wire.REPAIR) {
-            request.connection.executed.add(Wire.id(request.packet));
-        }
-        reply(request, fields);
     }
 
     private void trace(Request request, int inode, Supplier<String> event) {
@@ -322,7 +325,7 @@ final class Master {
                     inode,
                     () -> "locks chunk %d v%d at index %d on %s"
                             .formatted(id, metadata.chunk(id).version, index, chunks.validCopies(id)));
-            confirm(request, location(inode, id));
+            reply(request, location(inode, id));
             notifyChange(request, inode, index, id, metadata.file(inode).length, false, 0, 0);
         });
     }
@@ -411,15 +414,9 @@ final class Master {
                 && !(extendedFile && simulation.ledger.isAppended(inode))) {
             simulation.ledger.exempt(inode, "a resent end released the lock of another write");
         }
-        if (hasIndex
-                && !request.connection.isProxied()
-                && request.connection.mount.mayResendAfterRecovery(this)
-                && (lockedByOther || metadata.chunkAt(inode, index) != id)) {
-            simulation.ledger.exempt(inode, "an absent mount resent an end after the recovery");
-        }
         unlock(id);
         afterUnlock(id);
-        confirm(request, new Wire().u8(Wire.OK));
+        reply(request, new Wire().u8(Wire.OK));
         if (hasIndex) {
             boolean hasRange = in.limit() >= 37;
             notifyChange(
@@ -442,8 +439,9 @@ final class Master {
         if ((flags & Wire.TRUNCATE_RESERVE) != 0) {
             long offset = Math.max(before, reservations.getOrDefault(inode, 0L));
             reservations.put(inode, offset + length);
+            simulation.leader().ifPresent(leader -> leader.appended(request.connection.mount.session, inode));
             trace(request, inode, () -> "reserves cell %d".formatted(offset / length));
-            confirm(request, new Wire().u64(offset).zeros(36));
+            reply(request, new Wire().u64(offset).zeros(36));
             return;
         }
         int index = (int) (length / CHUNK_BYTES);
@@ -451,7 +449,7 @@ final class Master {
         Runnable finish = () -> {
             trace(request, inode, () -> "truncates to %d".formatted(length / simulation.settings.cellBytes()));
             logLength(inode, length, true);
-            confirm(request, new Wire().u64(before).zeros(36));
+            reply(request, new Wire().u64(before).zeros(36));
             simulation.ledger.truncationExecuted(inode);
         };
         if (old == 0) {
@@ -507,14 +505,16 @@ final class Master {
                 source,
                 "SNAPSHOT(" + source + ",1,s" + copy + ",0,0,0,0,0):0,0,0,0,1",
                 state -> state.snapshot(source, copy));
-        confirm(request, new Wire().u8(Wire.OK));
+        reply(request, new Wire().u8(Wire.OK));
     }
 
     /** matoclserv_fuse_check: counts a file's chunks by their valid copies, or lists the copies of one chunk. */
     private void check(Request request, ByteBuffer in) {
         int inode = in.getInt();
         var out = new Wire();
-        if (in.hasRemaining()) {
+        if (!metadata.files.containsKey(inode)) {
+            out.u8(Wire.NOCHUNK);
+        } else if (in.hasRemaining()) {
             long id = metadata.chunkAt(inode, in.getInt());
             int version = id == 0 ? 0 : metadata.chunk(id).version;
             out.u64(id).u32(version);
@@ -549,6 +549,6 @@ final class Master {
                 });
             }
         });
-        confirm(request, new Wire().zeros(12));
+        reply(request, new Wire().zeros(12));
     }
 }

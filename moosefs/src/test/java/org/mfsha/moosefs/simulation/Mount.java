@@ -4,6 +4,7 @@ import static org.mfsha.moosefs.simulation.Events.MILLI;
 import static org.mfsha.moosefs.simulation.Events.SECOND;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +16,11 @@ import org.mfsha.moosefs.wire.Packet;
 final class Mount {
     /** The default of mfsioretries. */
     static final int MAX_RETRIES = 30;
+
+    static final long INVALIDATION_LAG = 40 * MILLI;
+
+    /** The position of the chunk's version in a notification. The proxy sends 0. */
+    private static final int VERSION_OFFSET = 20;
 
     private static final class Call {
         final Packet request;
@@ -33,8 +39,8 @@ final class Mount {
     final long session;
     final boolean root;
     final Map<Integer, OpenFile> files = new TreeMap<>();
+    final List<Runnable> onReconnection = new ArrayList<>();
     long registeredAt;
-    long handedOverAt = -1;
     long lostMasterAt;
 
     private final Simulation simulation;
@@ -44,6 +50,7 @@ final class Mount {
     private boolean registered;
     private boolean dead;
     private long cutOffUntil;
+    private long invalidatingUntil;
 
     Mount(Simulation simulation, long session) {
         this.simulation = simulation;
@@ -131,6 +138,9 @@ final class Mount {
     private void attempt(Call call) {
         if (++call.attempt > MAX_RETRIES) {
             calls.remove(Wire.id(call.request));
+            if (wasCutOff()) {
+                simulation.ledger.expectErrors();
+            }
             call.caller.accept(Optional.empty());
         } else if (registered) {
             call.sent = true;
@@ -158,14 +168,12 @@ final class Mount {
         connection.ifPresent(open -> after(delay + simulation.latency(), () -> disconnected(open)));
     }
 
-    boolean wasCutOff() {
-        return cutOffUntil > 0;
+    long remainingCut() {
+        return Math.max(0, cutOffUntil - events.now());
     }
 
-    /** Returns whether it has just returned, after this master's proxy or an earlier one had stopped waiting for it. */
-    boolean mayResendAfterRecovery(Master master) {
-        boolean missedProxy = handedOverAt < master.startedAt || cutOffUntil - lostMasterAt >= 15 * SECOND;
-        return wasCutOff() && missedProxy && events.now() - registeredAt < 11 * SECOND;
+    boolean wasCutOff() {
+        return cutOffUntil > 0;
     }
 
     private boolean isCutOff() {
@@ -193,11 +201,11 @@ final class Mount {
             sleep(2 * SECOND, this::connect);
             return;
         }
-        Connection opened = simulation.accept(this);
+        var opened = new Connection(simulation, this, simulation.master());
         connection = Optional.of(opened);
         opened.request(new Wire()
                 .zeros(64)
-                .u8(3)
+                .u8(Wire.RECONNECT)
                 .u32(session)
                 .u32(Wire.version(simulation.settings.major()))
                 .u64(1)
@@ -213,19 +221,33 @@ final class Mount {
             registered = true;
             registeredAt = events.now();
             simulation.ledger.reconnected(this, from);
+            onReconnection.forEach(Runnable::run);
         } else if (packet.type() == Wire.CHUNK_HAS_CHANGED || packet.type() == Wire.FLENG_HAS_CHANGED) {
-            ByteBuffer in = Wire.fields(packet);
-            Optional.ofNullable(files.get(in.getInt())).ifPresent(file -> file.notified(packet.type(), in));
+            queueNotification(packet);
         } else {
             Optional<Call> call = Optional.ofNullable(calls.remove(Wire.id(packet)))
                     .filter(found -> found.sent && found.request.type() + 1 == packet.type());
             simulation.ledger.require(
                     call.isPresent(), Invariant.ONE_REPLY, 0, () -> this + " got an unexpected reply " + packet.type());
-            from.executed.remove(Wire.id(packet));
             if (Wire.status(packet) != Wire.OK) {
                 events.trace(call.orElseThrow().inode, () -> this + " gets status " + Wire.status(packet));
             }
             call.orElseThrow().caller.accept(Optional.of(packet));
+        }
+    }
+
+    /** A separate thread applies notifications in their order. The proxy's take longest, as they cover whole chunks. */
+    private void queueNotification(Packet packet) {
+        ByteBuffer in = Wire.fields(packet);
+        Runnable apply =
+                () -> Optional.ofNullable(files.get(in.getInt())).ifPresent(file -> file.notified(packet.type(), in));
+        if (simulation.hasLateMounts && packet.type() == Wire.CHUNK_HAS_CHANGED && in.getInt(VERSION_OFFSET) == 0) {
+            invalidatingUntil = Math.max(invalidatingUntil, events.now() + events.between(0, INVALIDATION_LAG));
+        }
+        if (invalidatingUntil >= events.now()) {
+            after(invalidatingUntil - events.now(), apply);
+        } else {
+            apply.run();
         }
     }
 

@@ -18,6 +18,9 @@ final class OpenFile {
     final Mount mount;
     final int inode;
 
+    /** Whether the application calls {@code stat} before it reads. Only then does it notice each missed truncation. */
+    boolean callsStat = true;
+
     private final Simulation simulation;
     private final Events events;
     private final int cellsPerChunk;
@@ -209,6 +212,12 @@ final class OpenFile {
         long size = in.hasRemaining() ? in.getInt() : Wire.CHUNK_BYTES;
         events.trace(inode, () -> mount + " invalidates " + size / cellBytes + " cells from " + start / cellBytes);
         locations.computeIfPresent(index, (_, old) -> new Location(length, chunkId, version, old.servers()));
+        if (version == 0 && callsStat) {
+            // The kernel asks for the attributes again, and drops the pages beyond the length.
+            pageCache
+                    .tailMap((int) (simulation.master().metadata.file(inode).length / cellBytes))
+                    .clear();
+        }
         if (truncated) {
             dropFrom(start);
         } else {

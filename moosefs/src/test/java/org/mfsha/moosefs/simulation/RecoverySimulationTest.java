@@ -29,12 +29,22 @@ final class RecoverySimulationTest {
                         "takeover entries ROLLBACK",
                         "takeover entries SETVERSION",
                         "resent changes, exact",
+                        "returns after the handover",
+                        "absent mounts inherited",
+                        "reads under a lock",
                         "restores");
         long exempt = simulate.counters.entrySet().stream()
                 .filter(counter -> counter.getKey().startsWith("files exempt"))
                 .mapToLong(counter -> counter.getValue())
                 .sum();
         assertThat(exempt).as("files that were not checked").isLessThan(SEEDS / 8);
+    }
+
+    @Test
+    void scriptsViolateNoInvariant() {
+        for (int script = 1; script <= Script.values().length; script++) {
+            assertThat(new Simulate().run((long) -script * Script.SEEDS, 10)).isEmpty();
+        }
     }
 
     /** Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. */

@@ -16,7 +16,7 @@ final class RecoveryVariantsTest {
 
     /**
      * The first seed has exposed the variant before. A change to the model or the policy makes the search longer; the
-     * output then has a new one.
+     * output then has a new one. A negative seed runs a {@link Script}.
      */
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -27,9 +27,9 @@ final class RecoveryVariantsTest {
             # An append waits for an inherited lock.
             RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
-            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, 1783
+            InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, -196
             # Appends leave threads for other operations.
-            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 176
+            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 818
             # A write fails after an append has overtaken it.
             RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 52
             # A mount that has left is not reported.
@@ -45,7 +45,7 @@ final class RecoveryVariantsTest {
             # A record ends when a lookup shows that its change was undone.
             RecordedReplies, discardsReply, isRepeatableIf, false, NO_FALSE_SUCCESS, 1147
             # That lookup waits for the resent request.
-            RecordedReplies, delaysLookup, isResending, false, NO_REPEATED_REMOVAL, 3323
+            RecordedReplies, delaysLookup, isResending, false, NO_REPEATED_REMOVAL, -972
             # A change that was undone before the takeover does not get its recorded reply.
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasRemovedLater, false, NO_FALSE_SUCCESS, 1467
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasCreatedLater, false, NO_FALSE_SUCCESS, 859
@@ -59,16 +59,38 @@ final class RecoveryVariantsTest {
             # frozen chunkserver stalls the lock's owner. Search only seeds with Settings.chunkserverFaults = 90.
             RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 84468
             # A live owner's lock is not released.
-            InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, 445
+            InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
-            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, 865
+            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, -798
             # A version is repaired only when that is safe.
-            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, 1783
-            # A small site has placeholder chunkservers. This is rare too. Search only seeds with MooseFS 4, two
-            # chunkservers, goal 2 and Settings.chunkserverFaults = 90.
-            PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, 34024
+            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, -100
+            # A small site has placeholder chunkservers.
+            PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, -100
             # The handover waits for absent clients.
-            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, 180
+            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, -898
+            # A mount that returns after the handover is kept, until it has resent its requests.
+            RecoveryPolicy, needsLoan, contains, false, NO_REPEATED_REMOVAL, -992
+            RecoveryPolicy, hasResentAll, isCatchingUp, false, APPENDS_SURVIVE, -698
+            # All its open files are invalidated, also by the next leader.
+            RecoveryPolicy, resume, hasMissedUnknownWrites, false, NO_STALE_READ, -600
+            RecoveryPolicy, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
+            # It gets the length of the files that it does not write.
+            CacheRefresh, onReply, BitSet.get, true, NO_STALE_READ, -1100
+            # A file lock waits until the invalidations have been sent, and applied.
+            CacheRefresh, delays, acquiresLock, false, NO_STALE_READ, -600
+            CacheRefresh, expire, isApplied, true, NO_STALE_READ, -590
+            # A direct append overtakes a late mount before its write, and during it.
+            RecoveryPolicy, appended, hasUnknownReservations, false, APPENDS_SURVIVE, -700
+            RecoveryPolicy, onWriteEnded, isOvertakenMeanwhile, false, APPENDS_SURVIVE, -300
+            # The late end of a write gets a new lock.
+            RequestScheduler, forward, needsNewLock, false, NO_STALE_READ, -379
+            # Before the handover of the next leader, it notifies no other mount.
+            RequestScheduler, forward, coversAllFiles, false, NO_STALE_READ, -383
+            # The next leader gets the overtaken files, and the recorded replies.
+            LateMounts, overdue, hasGivenUp, true, APPENDS_SURVIVE, -700
+            RecoveryPolicy, inherit, isStillAbsent, false, ORIGINAL_RESULT, -990
+            # It also fails the write to a chunk that the first takeover has undone.
+            UndoneWrites, filesOf, mayExist, false, WRITES_SURVIVE, 20666
             """)
     void rejects(String type, String method, String call, boolean result, Invariant invariant, long firstSeed)
             throws Exception {

@@ -37,10 +37,13 @@ final class SharedNames {
         private final char removes;
         private final char creates;
 
-        /** Whether another mount had undone this mount's last change of the name, at a takeover during the call. */
+        /**
+         * Whether a takeover during the call could not distinguish it from a new one. Another mount had undone this mount's
+         * last change of the name, or this mount had just returned late.
+         */
         private boolean ambiguous;
 
-        /** Whether it has reached a later master without the proxy, or a later leader that had no records. */
+        /** Whether it has reached a later leader that had no records. */
         private boolean unprotected;
 
         private Call(Mount mount, char removes, char creates) {
@@ -195,6 +198,7 @@ final class SharedNames {
     void masterStarted(Metadata metadata) {
         for (Call call : calls) {
             call.unprotected |= recordsLost;
+            call.ambiguous |= simulation.hadJustReturned(call.mount);
             call.ambiguous |= metadata.lastChangers.getOrDefault(call.name(), call.mount.session) != call.mount.session;
         }
     }
@@ -209,12 +213,10 @@ final class SharedNames {
                 .filter(open -> request.type() != Wire.LOOKUP && open.mount.equals(connection.mount))
                 .filter(open -> open.name() == name)
                 .findAny();
-        call.ifPresent(found -> found.unprotected |= !connection.isProxied() && found.mount.wasCutOff());
         int status = exists == (request.type() != Wire.MKDIR) ? Wire.OK : exists ? Wire.EEXIST : Wire.ENOENT;
         Packet reply = new Wire().u8(status).packet(request.type() + 1, sender.thread);
         if (call.isPresent() && status == Wire.OK) {
             log(master, call.get());
-            connection.executed.add(sender.thread);
             long version = master.changelog.size();
             int checksum = master.changelog.getLast().text().hashCode();
             // A record arrives even if its entry does not.

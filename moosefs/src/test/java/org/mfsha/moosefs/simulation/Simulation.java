@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.recovery.AbsentMounts;
+import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.simulation.Application.Kind;
 import org.mfsha.moosefs.simulation.Metadata.Entry;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
@@ -37,7 +40,7 @@ final class Simulation {
     private static final long START_SECONDS = 1_000_000;
     private static final MetadataFile CHECKPOINT = emptyCheckpoint();
 
-    private record Crash(String operation, Runnable action) {}
+    private record Fault(String operation, Runnable action) {}
 
     final Events events;
     final Settings settings;
@@ -48,9 +51,18 @@ final class Simulation {
     Optional<Inbox> inbox = Optional.empty();
     Optional<SharedNames> names = Optional.empty();
 
+    /** In one seed in five, mounts return up to 120 s late, apply invalidations slowly, and read under file locks. */
+    final boolean hasLateMounts;
+
+    /** When the standby has last fetched the leader's {@link AbsentMounts}. */
+    long fetchedAt;
+
+    private byte[] fetched = {};
+
     /** One seed in eight changes names instead of writing to files. */
     private final boolean changesNames;
 
+    private final Optional<Script> script;
     private final boolean proxied;
     private final Set<Invariant> checked;
     private final List<Application> applications = new ArrayList<>();
@@ -59,7 +71,7 @@ final class Simulation {
     private Runnable atTakeover = () -> {};
     private Master master;
     private Optional<Leader> leader = Optional.empty();
-    private Optional<Crash> imminentCrash = Optional.empty();
+    private Optional<Fault> imminentFault = Optional.empty();
     private int lastInode = 1;
     private int faultsInProgress;
     private boolean lostEntries;
@@ -69,10 +81,12 @@ final class Simulation {
     /** @param proxied false to run plain MooseFS with the takeover entries only */
     Simulation(long seed, boolean proxied, Set<Invariant> checked, boolean tracing) {
         this.changesNames = seed % 8 == 3;
+        this.hasLateMounts = seed % 5 == 1 || seed < 0;
         this.proxied = proxied;
         this.checked = checked;
         this.events = new Events(seed, tracing);
-        this.settings = Settings.random(events);
+        this.script = Script.of(seed);
+        this.settings = script.map(Script::settings).orElseGet(() -> Settings.random(events));
         this.ledger = new Ledger(this);
         this.master = new Master(this, List.of());
     }
@@ -109,6 +123,17 @@ final class Simulation {
             mounts.getLast().connect();
             master.log(0, "SESCONNECTED(" + session + ")", _ -> {});
         }
+        script.ifPresentOrElse(this::schedule, this::scheduleRandomly);
+        fetchAbsentMounts();
+
+        boolean ended = events.runUntil(this::hasEnded, TIME_LIMIT);
+        ledger.require(ended, Invariant.RECOVERY_ENDS, 0, this::describeUnfinished);
+        leader.ifPresent(last -> ledger.reported(last.risks()));
+        ledger.verifyDisks(master.metadata);
+        count("runs");
+    }
+
+    private void scheduleRandomly() {
         long takeoverAt = 2 * SECOND + events.between(0, settings.chunkserverFaults() > 50 ? 14 * SECOND : SECOND);
         if (changesNames) {
             names = Optional.of(new SharedNames(this));
@@ -123,12 +148,46 @@ final class Simulation {
         events.after(SECOND, () -> master.log(0, "ACCESS(1)", _ -> {}));
         int takeovers = (int) events.oneOf(1, 1, 1, 2, 2, 3);
         during(takeoverAt, () -> failMaster(takeovers));
+    }
 
-        boolean ended = events.runUntil(this::hasEnded, TIME_LIMIT);
-        ledger.require(ended, Invariant.RECOVERY_ENDS, 0, this::describeUnfinished);
-        leader.ifPresent(last -> ledger.reported(last.risks()));
-        ledger.verifyDisks(master.metadata);
-        count("runs");
+    private void schedule(Script faults) {
+        int inode = createFile();
+        List<OpenFile> files = mounts.stream().map(mount -> open(mount, inode)).toList();
+        events.after(2 * SECOND, () -> faults.start(this, files));
+    }
+
+    private int createFile() {
+        int inode = newInode();
+        master.log(
+                0,
+                "CREATE(1,f" + inode + ",1,420,0,0,0,0):" + inode,
+                state -> state.files.put(inode, new Metadata.File()));
+        return inode;
+    }
+
+    void crash() {
+        replaceMaster(1, false, events.now());
+    }
+
+    /** Runs the action shortly after mfsmaster next logs this operation. */
+    void afterNext(String operation, Runnable action) {
+        imminentFault = Optional.of(new Fault(operation, action));
+    }
+
+    private void fetchAbsentMounts() {
+        leader.ifPresent(current -> {
+            fetched = current.absentMounts();
+            fetchedAt = events.now();
+        });
+        events.after(SECOND, this::fetchAbsentMounts);
+    }
+
+    AbsentMounts fetchedAbsentMounts() {
+        try {
+            return AbsentMounts.decode(fetched);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private void addFiles(long takeoverAt) {
@@ -146,11 +205,7 @@ final class Simulation {
     }
 
     private void addFile(long takeoverAt) {
-        int inode = newInode();
-        master.log(
-                0,
-                "CREATE(1,f" + inode + ",1,420,0,0,0,0):" + inode,
-                state -> state.files.put(inode, new Metadata.File()));
+        int inode = createFile();
         Kind kind = List.of(Kind.APPENDER, Kind.APPENDER, Kind.WRITER, Kind.WRITER, Kind.TRUNCATER)
                 .get(events.below(5));
         List<Mount> users =
@@ -190,11 +245,7 @@ final class Simulation {
         Mount to = mounts.getLast();
         boolean openBefore = events.percent(30);
         for (int i = 0; i < 12; i++) {
-            int inode = newInode();
-            master.log(
-                    0,
-                    "CREATE(1,f" + inode + ",1,420,0,0,0,0):" + inode,
-                    state -> state.files.put(inode, new Metadata.File()));
+            int inode = createFile();
             add(Kind.APPENDER, open(from, inode), takeoverAt - events.between(0, 300 * MILLI));
             if (openBefore) {
                 add(Kind.APPENDER, open(to, inode), takeoverAt + events.between(-300 * MILLI, SECOND));
@@ -247,7 +298,7 @@ final class Simulation {
         return file;
     }
 
-    private Application add(Kind kind, OpenFile file, long startAt) {
+    Application add(Kind kind, OpenFile file, long startAt) {
         var application = new Application(this, kind, file);
         applications.add(application);
         file.mount.after(startAt, application::start);
@@ -310,24 +361,24 @@ final class Simulation {
                 operation = List.of("CREATE(7,L", "UNLINK(7,L", "CREATE(7,S", "UNLINK(7,S", "MOVE")
                         .get(events.below(5));
             }
-            var crash = new Crash(operation, () -> replaceMaster(takeovers, false, events.now()));
+            var fault = new Fault(operation, () -> replaceMaster(takeovers, false, events.now()));
             count("crashes");
-            imminentCrash = Optional.of(crash);
-            during(500 * MILLI, () -> trigger(crash));
+            imminentFault = Optional.of(fault);
+            during(500 * MILLI, () -> trigger(fault));
         }
     }
 
     void logged(String operation) {
-        imminentCrash
-                .filter(crash -> operation.startsWith(crash.operation))
-                .ifPresent(crash -> events.after(
-                        events.between(0, events.oneOf(settings.latency(), 2 * settings.lag())), () -> trigger(crash)));
+        imminentFault
+                .filter(fault -> operation.startsWith(fault.operation))
+                .ifPresent(fault -> events.after(
+                        events.between(0, events.oneOf(settings.latency(), 2 * settings.lag())), () -> trigger(fault)));
     }
 
-    private void trigger(Crash crash) {
-        if (imminentCrash.equals(Optional.of(crash))) {
-            imminentCrash = Optional.empty();
-            crash.action.run();
+    private void trigger(Fault fault) {
+        if (imminentFault.equals(Optional.of(fault))) {
+            imminentFault = Optional.empty();
+            fault.action.run();
         }
     }
 
@@ -366,9 +417,16 @@ final class Simulation {
         Set<Long> carriedOver = new HashSet<>();
         if (switchover && proxied) {
             mounts.forEach(mount -> carriedOver.add(mount.session));
-            leader.ifPresent(known -> carriedOver.removeAll(known.sessionsWithUnknownReservations(connected)));
+            leader.ifPresent(known -> carriedOver.removeAll(known.sessionsWithUnknownReservations()));
         }
         leader.ifPresent(known -> ledger.reported(known.risks()));
+        Set<Evidence> evidence = EnumSet.noneOf(Evidence.class);
+        if (switchover || settings.synchronous()) {
+            evidence.add(Evidence.CHANGELOG_COMPLETE);
+        }
+        if (switchover && leader.filter(Leader::isHandingOver).isPresent()) {
+            evidence.add(Evidence.REPLIES_DELIVERED);
+        }
         leader = Optional.empty();
         ledger.masterStopped(connected, predecessor.outageStart());
 
@@ -376,6 +434,8 @@ final class Simulation {
             if (!mount.isDead() && events.percent(4)) {
                 ledger.expectErrors();
                 mount.die();
+            } else if (hasLateMounts && script.isEmpty() && !mount.wasCutOff() && events.percent(35)) {
+                mount.cutOff(events.between(6 * SECOND, events.oneOf(25 * SECOND, 60 * SECOND, 120 * SECOND)));
             } else if (events.percent(settings.absentMounts())) {
                 mount.cutOff(events.between(0, events.oneOf(2 * SECOND, 2 * SECOND, 12 * SECOND, 30 * SECOND)));
             }
@@ -385,7 +445,7 @@ final class Simulation {
                 ? events.between(50 * MILLI, 300 * MILLI)
                 : events.between(300 * MILLI, events.oneOf(SECOND, SECOND, SECOND, 15 * SECOND));
         during(outage, () -> {
-            startMaster(stored, switchover, carriedOver, predecessor);
+            startMaster(stored, switchover, evidence, carriedOver, predecessor);
             if (switchover && proxied) {
                 master.reservations.putAll(old.reservations);
             }
@@ -396,15 +456,32 @@ final class Simulation {
                 during(events.between(0, 2 * SECOND), () -> master.holdReplies(events.between(0, 8 * SECOND)));
             }
             if (takeovers > 1) {
-                during(
-                        events.between(50 * MILLI, events.oneOf(SECOND, 4 * SECOND, 30 * SECOND)),
-                        () -> failMaster(takeovers - 1));
+                during(timeToNextFailure(), () -> failMaster(takeovers - 1));
             }
         });
     }
 
+    /** The next takeover does most harm while a late mount is being recovered. */
+    private long timeToNextFailure() {
+        if (hasLateMounts && events.percent(70)) {
+            long absence = mounts.stream().mapToLong(Mount::remainingCut).max().orElseThrow();
+            return events.between(events.oneOf(0, absence), absence + 6 * SECOND) + 50 * MILLI;
+        }
+        return events.between(50 * MILLI, events.oneOf(SECOND, 4 * SECOND, 30 * SECOND));
+    }
+
+    /** Returns whether the last report lists a mount as absent, although it was connected at the last takeover. */
+    boolean hadJustReturned(Mount mount) {
+        return listedSessions.contains(mount.session)
+                && fetchedAbsentMounts().mounts().stream().anyMatch(absent -> absent.session() == mount.session);
+    }
+
     private void startMaster(
-            List<Entry> stored, boolean switchover, Set<Long> carriedOver, Leader.Predecessor predecessor) {
+            List<Entry> stored,
+            boolean switchover,
+            Set<Evidence> evidence,
+            Set<Long> carriedOver,
+            Leader.Predecessor predecessor) {
         events.trace(0, () -> "the next mfsmaster listens");
         try (TakeoverEntries planner = TakeoverEntries.from(CHECKPOINT, START_SECONDS)) {
             for (Entry entry : stored) {
@@ -415,7 +492,7 @@ final class Simulation {
             }
             planner.onConnectedSessions(listedSessions, wallSeconds());
             LostTail lost = switchover ? LostTail.NONE : LostTail.UNACKNOWLEDGED;
-            boolean complete = switchover || settings.synchronous();
+            boolean complete = evidence.contains(Evidence.CHANGELOG_COMPLETE);
             ChunkResolution chunks = ChunkResolution.NONE;
             if (proxied) {
                 LostTail bound = complete ? lost : LostTail.UNBOUNDED;
@@ -436,7 +513,7 @@ final class Simulation {
             names.ifPresent(shared -> shared.masterStarted(master.metadata));
             if (proxied) {
                 leader = Optional.of(new Leader(
-                        this, master, plan.inherited(), plan.mounts(), chunks, complete, carriedOver, predecessor));
+                        this, master, plan.inherited(), plan.mounts(), chunks, evidence, carriedOver, predecessor));
             } else {
                 events.after(60 * SECOND, master.chunks::allowReplication);
             }
@@ -507,12 +584,6 @@ final class Simulation {
                         mounts.stream().flatMap(mount -> mount.unanswered().stream()))
                 .flatMap(lines -> lines)
                 .collect(Collectors.joining("; "));
-    }
-
-    Connection accept(Mount mount) {
-        var connection = new Connection(this, mount, master);
-        leader.ifPresent(current -> current.accept(connection));
-        return connection;
     }
 
     boolean hasChunkserverFailed() {

@@ -9,6 +9,7 @@ final class Wire {
     static final int GET_VERSION = 10;
     static final int REGISTER = 400;
     static final int LOOKUP = 406;
+    static final int GETATTR = 408;
     static final int MKDIR = 418;
     static final int UNLINK = 420;
     static final int RENAME = 424;
@@ -21,6 +22,7 @@ final class Wire {
     static final int REPAIR = 466;
     static final int SNAPSHOT = 468;
     static final int CREATE = 482;
+    static final int FLOCK = 492;
     static final int CHUNK_HAS_CHANGED = 702;
     static final int FLENG_HAS_CHANGED = 703;
 
@@ -37,6 +39,8 @@ final class Wire {
     static final int CSNOTPRESENT = 43;
     static final int EAGAIN = 45;
 
+    static final int RECONNECT = 3;
+    static final int LOCK_SHARED = 2;
     static final int CONTINUEOP = 2;
     static final int CANUSERESERVESPACE = 4;
     static final int TRUNCATE_RESERVE = 8;

@@ -115,10 +115,10 @@ final class ReservationClientIT implements ReservationClient.Access {
     }
 
     @Override
-    public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {
+    public PacketChannel.Connection connectAs(Inet4Address source, Duration timeout) throws IOException {
         var socket = new Socket(master.clients().getAddress(), master.clients().getPort(), source, 0);
         socket.setTcpNoDelay(true);
-        return socket;
+        return new TcpConnection(socket);
     }
 
     @Override

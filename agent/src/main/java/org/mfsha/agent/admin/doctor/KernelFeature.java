@@ -13,7 +13,6 @@ import org.mfsha.linux.Capability;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.linux.net.TransparentProxy;
 
 /**
  * The privileges, kernel features and programs that a candidate needs. Each has its own probe, so that a finding names
@@ -27,8 +26,7 @@ public enum KernelFeature {
     NFT_PROGRAM,
     NF_TABLES,
     NFT_REJECT,
-    FIREWALL_RULES,
-    TRANSPARENT_PROXY;
+    FIREWALL_RULES;
 
     private static final String NO_FIREWALL =
             "without mfsha's firewall rules, clients would get errors after a takeover";
@@ -59,7 +57,7 @@ public enum KernelFeature {
         return switch (this) {
             case NET_ADMIN, NET_RAW, PIDFD, SOCKET_DIAGNOSTICS, NFT_PROGRAM -> List.of();
             case NF_TABLES -> List.of(NET_ADMIN, NFT_PROGRAM);
-            case NFT_REJECT, TRANSPARENT_PROXY -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES);
+            case NFT_REJECT -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES);
             case FIREWALL_RULES -> List.of(NET_ADMIN, NFT_PROGRAM, NF_TABLES, NFT_REJECT);
         };
     }
@@ -75,7 +73,6 @@ public enum KernelFeature {
             case NF_TABLES -> Firewall.checkTables();
             case NFT_REJECT -> Firewall.checkReject();
             case FIREWALL_RULES -> Firewall.checkRules();
-            case TRANSPARENT_PROXY -> TransparentProxy.check();
         }
     }
 
@@ -131,13 +128,6 @@ public enum KernelFeature {
                         "nft rejects mfsha's rules" + cause,
                         NO_FIREWALL,
                         "use nftables 0.9.8 or later and Linux 5.10 or later; an older host can still be a witness");
-            case TRANSPARENT_PROXY ->
-                new Finding(
-                        ProblemId.PROXY_PATH,
-                        "the recovery proxy cannot use the clients' addresses" + cause,
-                        "after a takeover by this node, clients stall until all chunks are "
-                                + "registered, and concurrent appends can overwrite each other",
-                        "run `modprobe nft_ct`, or use a kernel with CONFIG_NFT_CT and CONFIG_IP_MULTIPLE_TABLES");
         };
     }
 }

@@ -24,7 +24,6 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.serving.vip.VirtualIp;
-import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
@@ -32,14 +31,13 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Tests with real traffic whether clients could reach each candidate. Every candidate tests the network path of its own
- * recovery proxy, and the leader tests the standbys' client ports. If neither a standby ({@link LeaderProbe}) nor a
- * client can reach the leader, the leader switches over to a standby that has passed its test. {@link #check} needs a
- * dedicated thread; the other methods may be called by any thread.
+ * Tests with real traffic whether clients could reach each candidate. The leader tests the standbys' client
+ * ports. If neither a standby ({@link LeaderProbe}) nor a client can reach the leader, the leader switches over to a
+ * standby that has passed its test. {@link #check} needs a dedicated thread; the other methods may be called by any
+ * thread.
  */
 public final class ClientPathMonitor {
     private static final Logger LOG = System.getLogger(ClientPathMonitor.class.getName());
-    private static final Duration REHEARSAL_INTERVAL = Duration.ofSeconds(3);
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
 
     /** After a takeover, the hosts have more urgent work. */
@@ -75,7 +73,6 @@ public final class ClientPathMonitor {
             leader = view.leader();
             findings.onLeaderChanged();
         }
-        rehearse();
         findings.expireReplacement(
                 CoreClient.isServing(view) || isDegraded(self, ProblemId.CLIENT_PATH), BootClock.nanos());
         if (CoreClient.isServing(view)) {
@@ -97,19 +94,6 @@ public final class ClientPathMonitor {
 
     private void record(Subject subject, Optional<String> failure, Duration interval) {
         findings.record(subject, failure, interval, BootClock.nanos());
-    }
-
-    private void rehearse() {
-        var subject = new Subject(self, ProblemId.PROXY_PATH);
-        if (isDue(subject, Duration.ZERO)) {
-            try {
-                virtualIp.rehearseProxy();
-                record(subject, Optional.empty(), REHEARSAL_INTERVAL);
-            } catch (IOException e) {
-                String cause = Failures.message(e).lines().findFirst().orElse("");
-                record(subject, Optional.of("its recovery proxy would not work: " + cause), REHEARSAL_INTERVAL);
-            }
-        }
     }
 
     private void checkAsLeader() throws IOException {

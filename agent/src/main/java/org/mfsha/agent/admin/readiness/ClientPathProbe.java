@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.linux.net.TransparentProxy;
+import org.mfsha.linux.net.FirewallProbe;
 
 /**
  * Tests whether a standby's client and chunkserver ports are reachable, and whether full-sized packets pass in both
@@ -139,7 +139,7 @@ public final class ClientPathProbe {
 
     private static void sendFilterTest(Socket standby, InetAddress virtualIp) {
         try {
-            TransparentProxy.sendFilterTest(
+            FirewallProbe.send(
                     standby.getLocalAddress(),
                     standby.getInetAddress(),
                     new InetSocketAddress(virtualIp, standby.getPort()));

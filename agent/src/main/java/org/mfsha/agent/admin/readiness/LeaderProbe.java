@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
@@ -37,7 +38,6 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.linux.BootClock;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -150,7 +150,7 @@ final class LeaderProbe {
         } catch (BindException e) {
             LOG.log(Level.DEBUG, "could not bind the port for queries: {0}", e.getMessage());
             failure.failed(
-                    "could not bind port " + TransparentProxy.QUERY_PORT + " (" + e.getMessage() + ")",
+                    "could not bind port " + ClientConnection.QUERY_PORT + " (" + e.getMessage() + ")",
                     BootClock.nanos());
             forgetResult();
         }
@@ -237,7 +237,7 @@ final class LeaderProbe {
         try (socket) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
             socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
+            socket.bind(new InetSocketAddress(ClientConnection.QUERY_PORT));
             socket.connect(endpoint, (int) QUERY_TIMEOUT.toMillis());
             if (isClientPort) {
                 MasterProbe master = MasterProbe.over(socket, QUERY_TIMEOUT);
@@ -249,7 +249,7 @@ final class LeaderProbe {
             throw e; // This is a local failure, which shows nothing about the leader.
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not query {0}: {1}", endpoint, e);
-            // At a large site, the recovery proxy turns some connections away. The handshake then proves the path.
+            // At a large site, mfsmaster accepts the returning mounts slowly. The handshake then proves the path.
             return socket.isConnected()
                     && cluster.history()
                             .last()

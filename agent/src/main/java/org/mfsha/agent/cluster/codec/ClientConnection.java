@@ -8,4 +8,7 @@ import java.net.InetSocketAddress;
  * @param client the remote endpoint
  * @param port the local mfsmaster port: the metalogger, chunkserver or client port
  */
-public record ClientConnection(InetSocketAddress client, int port) {}
+public record ClientConnection(InetSocketAddress client, int port) {
+    /** The source port of a standby's queries to the leader's mfsmaster, which must not count as a client's. */
+    public static final int QUERY_PORT = 509;
+}

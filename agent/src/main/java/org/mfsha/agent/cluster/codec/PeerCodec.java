@@ -280,7 +280,7 @@ public final class PeerCodec {
             String node = in.readUTF();
             String cause = in.readUTF();
             String message = in.readUTF();
-            // Skip a cause that only a newer agent knows: takeovers depend on the rest of the report.
+            // Skip a cause that only another release knows: takeovers depend on the rest of the report.
             for (ProblemId id : ProblemId.values()) {
                 if (id.name().equals(cause)) {
                     degradations.add(new Degradation(node, id, message));

@@ -39,7 +39,7 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
         List<String> lines = new ArrayList<>(fileWarning().stream().toList());
         if (!absentSessions.isEmpty()) {
             lines.add("sessions " + absentSessions
-                    + " did not reconnect in time; if they return, they may overwrite appends to their open files;"
+                    + " did not reconnect in time; appends that they had buffered may be missing;"
                     + " the new leader's log has their hosts");
         }
         return lines;

@@ -29,8 +29,8 @@ public record ResendOutcome(int failedCount, List<String> failed, List<Long> abs
         }
         if (!absentSessions.isEmpty()) {
             lines.add("sessions " + absentSessions
-                    + " did not reconnect in time; if they return, they may execute"
-                    + " a rename with RENAME_EXCHANGE or an mfsappendchunks a second time");
+                    + " did not reconnect in time; if they return, a rename with RENAME_EXCHANGE"
+                    + " or an mfsappendchunks that was in progress may fail");
         }
         return lines;
     }

@@ -8,9 +8,9 @@ import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.wire.ClientList;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -40,7 +40,7 @@ public final class SessionListPoller implements HotStandbyTask {
         try (var socket = new Socket()) {
             socket.setSoLinger(true, 0); // The next query needs the same port.
             socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(TransparentProxy.QUERY_PORT));
+            socket.bind(new InetSocketAddress(ClientConnection.QUERY_PORT));
             socket.connect(master, (int) QUERY_TIMEOUT.toMillis());
             ClientList list = MasterProbe.over(socket, QUERY_TIMEOUT).clients();
             standby.onConnectedSessions(

@@ -2,7 +2,7 @@ package org.mfsha.agent.serving.proxy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
+import org.mfsha.linux.net.StreamSocket;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -40,18 +40,22 @@ final class Outbox {
         streaming = false;
     }
 
-    boolean isStreaming() {
-        return streaming;
-    }
-
-    /** Writes as much as the non-blocking channel accepts. */
-    void flush(WritableByteChannel channel) throws IOException {
-        if (ready.position() > 0) {
-            channel.write(ready.flip());
+    /** Writes as much as the socket accepts, through a direct buffer. Returns the number of bytes. */
+    int flush(StreamSocket socket, ByteBuffer direct) throws IOException {
+        int written = 0;
+        boolean full = false;
+        while (!full && written < ready.position()) {
+            direct.clear().put(ready.slice(written, Math.min(ready.position() - written, direct.capacity())));
+            written += socket.write(direct.flip());
+            full = direct.hasRemaining();
+        }
+        if (written > 0) {
+            ready.flip().position(written);
             ready = ready.hasRemaining() || ready.capacity() == INITIAL_BYTES
                     ? ready.compact()
                     : ByteBuffer.allocate(INITIAL_BYTES);
         }
+        return written;
     }
 
     /** Returns the number of bytes that are ready to be written, excluding deferred messages. */

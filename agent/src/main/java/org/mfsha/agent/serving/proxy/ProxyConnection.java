@@ -3,30 +3,33 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.LoanChannel;
+import org.mfsha.linux.net.LoanEvent;
+import org.mfsha.linux.net.Poller;
+import org.mfsha.linux.net.StreamSocket;
 import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.ClientSession;
 import org.mfsha.moosefs.recovery.Framer;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
+import org.mfsha.moosefs.wire.MooseConstants;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Relays one client connection and its upstream connection to mfsmaster through the {@link RecoveryPolicy}. Used only
- * by the proxy's thread.
+ * Relays one lent socket through the {@link RecoveryPolicy}, and gives it back to mfsmaster when the policy has handed
+ * it over. Used only by the proxy's thread.
  *
- * <p>One socket is not read while the other socket's send buffer is full, which bounds memory use. The client sees the
- * connection close only when it should reconnect. If mfsmaster closes the connection, the firewall hides that from the
- * client, as it does without the proxy.
+ * <p>One socket is not read while the other socket's send buffer is full, which bounds memory use. If the connection
+ * closes, the firewall hides that from the client, as it does without the proxy.
  */
 final class ProxyConnection implements Client.Endpoint {
     private static final Logger LOG = System.getLogger(ProxyConnection.class.getName());
@@ -35,228 +38,244 @@ final class ProxyConnection implements Client.Endpoint {
     /** The estimated heap size of an idle connection. */
     private static final long IDLE_BYTES = 2_048;
 
-    /** Allows for one retransmitted SYN, in case mfsmaster's listen backlog was full. */
-    static final long CONNECT_TIMEOUT = Duration.ofSeconds(2).toNanos();
-
-    /**
-     * A healthy mfsmaster is assumed to have accepted a connection after this time, even if the client has sent no
-     * request that it would reply to.
-     */
-    private static final long ACCEPT_DELAY = Duration.ofMillis(50).toNanos();
-
-    /** A mount waits this long for the reply to its registration (mastercomm.c, fs_reconnect; 4.59.2). */
-    private static final long REGISTER_TIMEOUT = Duration.ofSeconds(1).toNanos();
-
-    /** How long a half-closed connection is kept. Both the client and mfsmaster drop an idle connection after 10 s. */
-    private static final long CLOSE_TIMEOUT = Duration.ofSeconds(10).toNanos();
+    /** Both the client and mfsmaster drop a silent connection after this time. */
+    private static final long SILENCE_TIMEOUT = MooseConstants.SILENCE_TIMEOUT.toNanos();
 
     /** ANTOAN_NOP, with the message ID 0. */
     private static final Packet KEEP_ALIVE = new Packet(Packet.NOP, new byte[Integer.BYTES]);
 
     private static final long KEEP_ALIVE_INTERVAL = Duration.ofSeconds(1).toNanos();
 
-    private final ProxySockets sockets;
-    private final RecoveryPolicy policy;
-    private final Consumer<ProxyConnection> onOutput;
-    private final Client state;
+    /** The client is not read between so many offers. The second normally succeeds, because mfsmaster then pauses. */
+    private static final int OFFERS_IN_A_ROW = 4;
+
+    private static final long OFFER_INTERVAL = Duration.ofSeconds(1).toNanos();
+
+    /**
+     * What all connections of a proxy share.
+     *
+     * @param buffer a direct buffer whose content is valid only within one call
+     * @param beforeReplies called when bytes from mfsmaster have been read, but not handled; must not use the buffer
+     * @param onOutput called when a connection needs a {@link #flush}
+     */
+    record Context(
+            RecoveryPolicy policy,
+            LoanChannel loans,
+            Poller<Runnable> poller,
+            ByteBuffer buffer,
+            Runnable beforeReplies,
+            Consumer<ProxyConnection> onOutput) {}
+
+    private enum Stage {
+        PROXIED,
+        /** Messages pass unchanged, until the socket can be offered. */
+        RETURNING,
+        /** mfsmaster may own the client's socket by now, so it must be neither read nor shut down. */
+        OFFERED,
+        CLOSED
+    }
+
+    private final Context context;
+    private final LoanEvent.Lent loan;
     private final Side client;
     private final Side master;
-    private final InetSocketAddress peer;
-    private final long openedAt;
+    private Stage stage = Stage.RETURNING;
+
+    /** Present while the stage is PROXIED. */
+    private Optional<Client> state = Optional.empty();
+
     private long now;
-    private long deadline;
+    private long handedOverAt;
+    private long nextOfferAt;
     private long sentToClientAt;
     private long countedBytes;
-    private boolean masterResponded;
-    private boolean handedOver;
-    private boolean closed;
+    private int declinedOffers;
+    private int answeredOffers;
     private OptionalLong unreadSince = OptionalLong.empty();
-    private OptionalLong failedAt = OptionalLong.empty();
 
-    /** One of the two sockets of a proxied connection, with its framing state and output buffer. */
-    private final class Side {
-        final SocketChannel channel;
-        final SelectionKey key;
+    /** One of the two sockets, with its framing state and output buffer. It is run when the socket is ready. */
+    private final class Side implements Runnable {
+        final StreamSocket socket;
         final Framer framer;
         final Outbox outbox = new Outbox();
+        long received;
+        long sent;
+        boolean reading;
         boolean inputEnded;
         boolean outputEnded;
 
-        Side(SocketChannel channel, Selector selector, Framer framer) throws IOException {
-            this.channel = channel;
+        Side(StreamSocket socket, Framer framer) {
+            this.socket = socket;
             this.framer = framer;
-            this.key = channel.register(selector, 0, ProxyConnection.this);
         }
 
-        void read(ByteBuffer buffer) throws IOException {
-            if (channel.read(buffer.clear()) < 0) {
-                inputEnded = true;
-                deadline = now + CLOSE_TIMEOUT;
-            } else {
-                framer.feed(buffer.flip());
+        @Override
+        public void run() {
+            if (stage != Stage.CLOSED && reading) {
+                read(this);
             }
+            context.onOutput.accept(ProxyConnection.this);
         }
 
         void write(boolean last) throws IOException {
             if (!outputEnded) {
-                outbox.flush(channel);
+                sent += outbox.flush(socket, context.buffer);
                 if (last && outbox.readyBytes() == 0) {
-                    channel.shutdownOutput();
+                    socket.shutdownOutput();
                     outputEnded = true;
                 }
             }
         }
 
-        void select(Side other) {
-            boolean read = !inputEnded && (other.outputEnded || other.outbox.readyBytes() < BACKPRESSURE_BYTES);
-            boolean write = !outputEnded && outbox.readyBytes() > 0;
-            key.interestOps((read ? SelectionKey.OP_READ : 0) | (write ? SelectionKey.OP_WRITE : 0));
+        void watch(boolean mayRead, boolean mayWrite) throws IOException {
+            reading = mayRead && !inputEnded;
+            context.poller.watch(
+                    socket.descriptor(), this, reading, mayWrite && !outputEnded && outbox.readyBytes() > 0);
+        }
+
+        boolean hasRoom() {
+            return outputEnded || outbox.readyBytes() < BACKPRESSURE_BYTES;
+        }
+
+        boolean isIdle() {
+            return !inputEnded && framer.isBetweenMessages() && outbox.readyBytes() == 0;
         }
     }
 
-    /**
-     * Starts relaying between an accepted client connection and mfsmaster.
-     *
-     * @param upstream a non-blocking channel that may still be connecting
-     * @param onOutput called when there is output for {@link #flush} to write
-     */
-    ProxyConnection(
-            SocketChannel downstream,
-            SocketChannel upstream,
-            Selector selector,
-            ProxySockets sockets,
-            RecoveryPolicy policy,
-            Consumer<ProxyConnection> onOutput)
-            throws IOException {
-        this.sockets = sockets;
-        this.policy = policy;
-        this.onOutput = onOutput;
-        this.peer = (InetSocketAddress) downstream.getRemoteAddress();
-        this.client = new Side(downstream, selector, new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
-        this.master = new Side(upstream, selector, new Framer(Integer.MAX_VALUE, new Replies()));
-        this.now = BootClock.nanos();
-        this.openedAt = now;
-        this.deadline = now + CONNECT_TIMEOUT;
-        this.state = policy.open(this, now);
+    /** Takes ownership of a loan's sockets. Unless {@link #proxy} follows, the next {@link #flush} gives it back. */
+    ProxyConnection(LoanEvent.Lent loan, Context context, long now) {
+        this.context = context;
+        this.loan = loan;
+        this.client = new Side(loan.client(), new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
+        this.master = new Side(loan.master(), new Framer(Integer.MAX_VALUE, new Replies()));
+        this.now = now;
+        this.handedOverAt = now;
+        this.nextOfferAt = now;
+        this.sentToClientAt = now;
     }
 
-    /** Handles the readiness of one of this connection's sockets. The caller must {@link #flush} afterwards. */
-    void ready(SelectionKey key, ByteBuffer buffer, long time) {
-        now = time;
+    /** Passes the connection to the policy. Returns the session of the previous master that it continues, if any. */
+    OptionalLong proxy() {
+        var session = new ClientSession(
+                loan.session(), loan.registerCode(), MooseVersion.ofWire(loan.clientVersion()), loan.sessionFlags());
+        stage = Stage.PROXIED;
+        Client opened = context.policy.open(this, session, now);
+        state = stage == Stage.PROXIED ? Optional.of(opened) : Optional.empty();
+        return opened.resumedSession();
+    }
+
+    private void read(Side side) {
         try {
-            if (key.isConnectable()) {
-                master.channel.finishConnect();
-            } else if (key.isReadable()) {
-                (key.equals(client.key) ? client : master).read(buffer);
+            int count = side.socket.read(context.buffer.clear());
+            if (count < 0) {
+                side.inputEnded = true;
+                return;
             }
+            side.received += count;
+            if (side.equals(master) && stage == Stage.PROXIED) {
+                context.beforeReplies.run();
+            }
+            now = BootClock.nanos();
+            if (stage == Stage.OFFERED && count > 0) {
+                // The offer lacks these bytes. Its answer may be behind loans for which the proxy has no room.
+                withdrawOffer(now);
+            }
+            side.framer.feed(context.buffer.flip());
         } catch (ProtocolException e) {
-            LOG.log(Level.WARNING, "recovery proxy: closing the connection from client {0}: {1}", peer, e.getMessage());
-            close(true);
+            evict(Failures.message(e));
         } catch (IOException e) {
             failed(e);
         }
     }
 
     /**
-     * Writes the queued output, propagates end-of-stream in either direction, and updates the selector's interest sets.
+     * Writes the queued output, passes the end of a stream on, offers the socket back if that is due, and updates the
+     * events to wait for.
+     *
+     * @param hasLease whether the client may get replies. The proxy makes some itself, which the interposer cannot hold
      */
-    void flush() {
-        if (closed) {
+    void flush(boolean hasLease, long time) {
+        if (stage == Stage.OFFERED && master.inputEnded) {
+            close(); // mfsmaster has taken the socket, or has closed the connection.
+        }
+        if (stage == Stage.CLOSED) {
             return;
         }
         try {
-            if (master.channel.isConnectionPending()) {
-                master.key.interestOps(SelectionKey.OP_CONNECT);
+            master.write(client.inputEnded);
+            writeToClient(hasLease, time);
+            if (client.outputEnded) {
+                close();
                 return;
             }
-            master.write(client.inputEnded);
-            if (handedOver && !client.outputEnded) {
-                sockets.makeCloseVisible(client.channel);
+            boolean mayOffer =
+                    stage == Stage.RETURNING && time - nextOfferAt >= 0 && client.isIdle() && master.isIdle();
+            if (mayOffer && context.loans.offer(loan, master.sent, master.received)) {
+                stage = Stage.OFFERED;
             }
-            int unread = client.outbox.readyBytes();
-            client.write(master.inputEnded || (handedOver && !client.outbox.isStreaming()));
-            boolean stuck = unread > 0 && client.outbox.readyBytes() == unread;
-            unreadSince = stuck ? OptionalLong.of(unreadSince.orElse(BootClock.nanos())) : OptionalLong.empty();
-            if (client.inputEnded && master.inputEnded) {
-                policy.close(state, now);
-                closed = true;
-                release(false);
-            } else {
-                client.select(master);
-                master.select(client);
-            }
+            client.watch(stage != Stage.OFFERED && !isDraining(time) && master.hasRoom(), hasLease);
+            master.watch(client.hasRoom(), true);
         } catch (IOException e) {
             failed(e);
         }
     }
 
     /**
-     * Ends the connection after an I/O error, but keeps its sockets for {@link #reset}. If the path to mfsmaster is
-     * blocked, a client that reconnected at once would fail, and then sleep for two seconds.
+     * Returns whether new requests must wait, so that the replies run out. A busy connection might otherwise never be
+     * idle. Requests pass in every second interval, because mfsmaster needs the client's keep-alives.
      */
-    private void failed(IOException e) {
-        LOG.log(Level.DEBUG, () -> "recovery proxy: the connection from client " + peer + " failed: " + e.getMessage());
-        closed = true;
-        failedAt = OptionalLong.of(BootClock.nanos());
-        client.key.cancel();
-        master.key.cancel();
-        policy.close(state, failedAt.getAsLong());
+    private boolean isDraining(long time) {
+        long overdue = time - nextOfferAt;
+        return stage == Stage.RETURNING
+                && overdue >= 0
+                && overdue / OFFER_INTERVAL % 2 == 0
+                && client.framer.isBetweenMessages()
+                && !(client.isIdle() && master.isIdle()); // Then the offer waits only for room in the channel.
     }
 
-    /** Returns the time of an I/O error, after which the caller must call {@link #reset}. */
-    OptionalLong failedAt() {
-        return failedAt;
+    private void writeToClient(boolean hasLease, long time) throws IOException {
+        int unread = client.outbox.readyBytes();
+        if (hasLease) {
+            client.write(master.inputEnded);
+        }
+        boolean stuck = hasLease && unread > 0 && client.outbox.readyBytes() == unread;
+        unreadSince = stuck ? OptionalLong.of(unreadSince.orElse(time)) : OptionalLong.empty();
     }
 
-    /** If mfsmaster has never replied, the next leader does not know this connection and could not reset it. */
-    boolean hasMasterResponded() {
-        return masterResponded;
+    /** Handles the answer that bytes were still in transit, or that mfsmaster has no free descriptor. */
+    void declined(long time) {
+        if (++answeredOffers > declinedOffers && stage == Stage.OFFERED) {
+            withdrawOffer(time);
+        }
     }
 
-    /** Returns whether the upstream connection could not be established in time. */
-    boolean hasConnectTimedOut(long time) {
-        return master.channel.isConnectionPending() && time - deadline >= 0;
+    private void withdrawOffer(long time) {
+        stage = Stage.RETURNING;
+        nextOfferAt = ++declinedOffers % OFFERS_IN_A_ROW == 0 ? time + OFFER_INTERVAL : time;
+        context.onOutput.accept(this);
     }
 
-    /** Returns whether the connection has been half-closed or handed over for longer than {@link #CLOSE_TIMEOUT}. */
-    boolean hasCloseTimedOut(long time) {
-        return (client.inputEnded || master.inputEnded || handedOver) && time - deadline >= 0;
+    /** Applies the timeouts, and repeats what has had to wait for the lease or for room in the channel. */
+    void tick(long time) {
+        if (unreadSince.isPresent() && time - unreadSince.getAsLong() >= SILENCE_TIMEOUT) {
+            // The replies behind the unread ones are not read either, and other clients may be waiting for them.
+            evict("it does not read its replies");
+        } else if (stage == Stage.RETURNING || master.inputEnded || client.outbox.readyBytes() > 0) {
+            context.onOutput.accept(this);
+        }
     }
 
-    /**
-     * Returns whether the client has accepted no data for {@link #CLOSE_TIMEOUT}. The replies behind that data are not
-     * read either, and requests of other clients may be waiting for them.
-     */
-    boolean hasStoppedReading(long time) {
-        return !closed && unreadSince.isPresent() && time - unreadSince.getAsLong() >= CLOSE_TIMEOUT;
+    /** Returns whether the socket is about to go back. A client that never completes a message stops counting. */
+    boolean isReturning(long time) {
+        return (stage == Stage.RETURNING || stage == Stage.OFFERED) && time - handedOverAt < SILENCE_TIMEOUT;
     }
 
-    /** Returns whether the upstream connection may still be waiting in mfsmaster's listen backlog. */
-    boolean isConnecting(long time) {
-        return !closed
-                && !masterResponded
-                && time - openedAt < (state.isRegistering() ? REGISTER_TIMEOUT : ACCEPT_DELAY);
-    }
-
-    boolean isProxiedSession() {
-        return state.isRegistered() && !handedOver;
-    }
-
-    /** Returns whether mfsmaster has authenticated the client. */
-    boolean isRegistered() {
-        return state.isRegistered();
-    }
-
-    OptionalLong resumedSession() {
-        return state.resumedSession();
-    }
-
-    InetAddress clientAddress() {
-        return peer.getAddress();
+    long loanId() {
+        return loan.id();
     }
 
     boolean isClosed() {
-        return closed;
+        return stage == Stage.CLOSED;
     }
 
     /** Returns by how much {@link #retainedBytes} has grown since the last call. */
@@ -268,54 +287,42 @@ final class ProxyConnection implements Client.Endpoint {
 
     long retainedBytes() {
         return IDLE_BYTES
-                + state.retainedBytes()
+                + state.map(Client::retainedBytes).orElse(0)
                 + client.outbox.retainedBytes()
                 + client.framer.bufferedBytes()
                 + master.outbox.retainedBytes()
                 + master.framer.bufferedBytes();
     }
 
-    /**
-     * Resets both sockets.
-     *
-     * @param visibly whether the client should see the reset and reconnect
-     */
-    void close(boolean visibly) {
-        if (closed) {
+    /** Closes a connection that breaks the protocol or exceeds a limit. */
+    void evict(String reason) {
+        LOG.log(Level.WARNING, "recovery proxy: closing the connection of {0}: {1}", this, reason);
+        close();
+    }
+
+    private void failed(IOException e) {
+        LOG.log(Level.DEBUG, () -> "recovery proxy: the connection of " + this + " failed: " + e.getMessage());
+        close();
+    }
+
+    private void close() {
+        state.ifPresent(proxied -> context.policy.close(proxied, BootClock.nanos()));
+        closeSockets();
+        context.onOutput.accept(this);
+    }
+
+    /** Closes both descriptors without informing the policy. */
+    void closeSockets() {
+        if (stage == Stage.CLOSED) {
             return;
         }
-        closed = true;
-        reset(visibly);
-        policy.close(state, BootClock.nanos());
-    }
-
-    /** Resets the sockets of a connection that has ended. */
-    void reset(boolean visibly) {
-        if (visibly) {
-            try {
-                sockets.makeCloseVisible(client.channel);
+        stage = Stage.CLOSED;
+        state = Optional.empty();
+        for (Side side : List.of(master, client)) {
+            try (side.socket) {
+                side.watch(false, false);
             } catch (IOException e) {
-                LOG.log(
-                        Level.WARNING,
-                        "recovery proxy: could not make the connection reset visible to "
-                                + "client {0}, which will reconnect only after its timeout: {1}",
-                        peer,
-                        e.getMessage());
-            }
-        }
-        release(true);
-    }
-
-    private void release(boolean reset) {
-        for (Side side : new Side[] {master, client}) {
-            try (SocketChannel channel = side.channel) {
-                if (reset && channel.isOpen()) {
-                    channel.setOption(StandardSocketOptions.SO_LINGER, 0);
-                }
-            } catch (IOException e) {
-                LOG.log(
-                        Level.DEBUG,
-                        () -> "recovery proxy: could not close a socket of client " + peer + ": " + e.getMessage());
+                LOG.log(Level.WARNING, "recovery proxy: could not close a socket of {0}: {1}", this, e.getMessage());
             }
         }
     }
@@ -334,40 +341,44 @@ final class ProxyConnection implements Client.Endpoint {
     private void queue(Side side, Packet packet) {
         if (!side.outputEnded) {
             side.outbox.add(packet);
-            onOutput.accept(this);
+            context.onOutput.accept(this);
         }
     }
 
     @Override
     public void handOver() {
-        handedOver = true;
-        deadline = BootClock.nanos() + CLOSE_TIMEOUT;
-        onOutput.accept(this);
+        stage = Stage.RETURNING;
+        state = Optional.empty();
+        handedOverAt = BootClock.nanos();
+        nextOfferAt = handedOverAt;
+        context.onOutput.accept(this);
     }
 
     @Override
     public String toString() {
-        return peer.toString();
+        return "session " + loan.session() + " from " + loan.address().getHostAddress();
     }
 
     private final class Requests implements Framer.Sink {
-        private boolean forwarding;
-
         @Override
         public void message(Packet packet) throws ProtocolException {
-            policy.onRequest(state, packet, now);
+            if (state.isPresent()) {
+                context.policy.onRequest(state.get(), packet, now);
+            } else {
+                toMaster(packet);
+            }
         }
 
         @Override
         public void streamStarts(int type, int id) throws ProtocolException {
-            forwarding = policy.onLongRequest(state, type, id, now);
+            if (state.isPresent()) {
+                context.policy.onLongRequest(state.get(), type, id, now);
+            }
         }
 
         @Override
         public void streamBytes(ByteBuffer bytes) {
-            if (forwarding) {
-                master.outbox.stream(bytes);
-            }
+            master.outbox.stream(bytes);
         }
 
         @Override
@@ -377,36 +388,28 @@ final class ProxyConnection implements Client.Endpoint {
     }
 
     private final class Replies implements Framer.Sink {
-        private boolean forwarding;
-
         @Override
         public void message(Packet packet) {
-            masterResponded = true;
-            policy.onReply(state, packet, now);
+            state.ifPresentOrElse(proxied -> context.policy.onReply(proxied, packet, now), () -> toClient(packet));
             // mfsmaster sends no keep-alive while it replies to the proxy's retries. The mount gets none of these
             // replies, and would reconnect after 10 s.
-            if (isProxiedSession() && now - sentToClientAt >= KEEP_ALIVE_INTERVAL) {
+            if (now - sentToClientAt >= KEEP_ALIVE_INTERVAL) {
                 toClient(KEEP_ALIVE);
             }
         }
 
         @Override
-        public void streamStarts(int type, int id) {
-            masterResponded = true;
-            forwarding = !handedOver;
-        }
+        public void streamStarts(int type, int id) {}
 
         @Override
         public void streamBytes(ByteBuffer bytes) {
-            if (forwarding) {
-                client.outbox.stream(bytes);
-            }
+            client.outbox.stream(bytes);
         }
 
         @Override
         public void streamEnds(int id) {
             client.outbox.endStream();
-            policy.onLongReply(state, id, now);
+            state.ifPresent(proxied -> context.policy.onLongReply(proxied, id, now));
         }
     }
 }

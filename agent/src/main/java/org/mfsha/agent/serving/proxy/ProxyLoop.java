@@ -1,85 +1,73 @@
 package org.mfsha.agent.serving.proxy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
-import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SequencedSet;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.workers.Workers;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.Errno;
+import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.net.Interposer;
+import org.mfsha.linux.net.LoanChannel;
+import org.mfsha.linux.net.LoanEvent;
+import org.mfsha.linux.net.Poller;
+import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.ResendReport;
 
 /**
- * Relays all connections of the recovery proxy on one thread, from the takeover until the last client has been handed
- * over to a direct connection.
- *
- * <p>If the proxy fails, it lets mfsmaster have the client port and resets its connections, so that the clients
- * reconnect directly. All methods except {@link #run} may be called by any thread.
+ * Relays the sockets that the interposer lends, on one thread, from the takeover until this node stops serving. After
+ * the handover it is idle, unless a late mount returns. All methods except {@link #run} may be called by any thread.
  */
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
-    private static final Duration TICK = RecoveryPolicy.TICK;
-    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+    private static final long SURVEY_INTERVAL = Duration.ofMillis(250).toNanos();
+    private static final long REPORT_INTERVAL = Duration.ofSeconds(10).toNanos();
     private static final int MAX_REPORTED = 5;
-    private static final int READ_BYTES = 16 * 1024;
+    private static final int BUFFER_BYTES = 16 * 1024;
 
-    /**
-     * The maximum number of pending upstream connections. It is below mfsmaster's listen backlog of 100 (matoclserv.c),
-     * because a dropped SYN would delay a client by a second.
-     */
-    static final int MAX_CONNECTING = 64;
+    /** The time between two ticks while no socket is lent after the handover. */
+    private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+
+    /** If this thread does not run for so long, the interposer serves new clients directly. */
+    static final Duration FREEZE_TIMEOUT = Duration.ofSeconds(5);
 
     /** The memory limit for all connections together. Running out of heap would terminate the agent. */
     static final long MAX_RETAINED_BYTES = 48L << 20;
 
-    /** Limits the unauthenticated connections from one address, because mfsmaster has few file descriptors. */
-    static final int MAX_UNREGISTERED_PER_ADDRESS = 256;
-
-    /** Bounds one round of accepts, in case a peer keeps connecting. */
-    private static final int MAX_ACCEPTS = 256;
-
-    /** The file descriptors that are left for the rest of the agent and for a short {@link AcceptQueue}. */
-    private static final int SPARE_DESCRIPTORS = 4 * MAX_ACCEPTS;
-
     /** If the connections' buffers grow by this much, their limit is checked before the next tick is due. */
     private static final long MAX_UNCHECKED_BYTES = 4 << 20;
 
-    private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
+    /** The file descriptors that are left for the rest of the agent. */
+    private static final int SPARE_DESCRIPTORS = 1_024;
 
-    /** How long the path to mfsmaster may be blocked. A firewall may drop all packets while it is reloaded. */
-    private static final Duration PATH_TIMEOUT = Duration.ofMillis(1_200);
+    /** The number of sockets beyond the capacity that the proxy holds only to give them back. */
+    private static final int MAX_EXCESS = 16;
 
-    /** With fewer failures within {@link #PATH_TIMEOUT}, this process was not running. */
-    private static final int MIN_FAILED_PROBES = 4;
-
-    /** How long the last connections may take to reach mfsmaster, while no new client can connect. */
-    private static final Duration LAST_CONNECT_TIMEOUT = Duration.ofMillis(100);
+    /** Bounds one round of messages from the interposer. The channel holds fewer. */
+    private static final int MAX_EVENTS = 8_192;
 
     /**
      * If synchronous replication holds a reply for this long, the policy's timeouts are suspended. The time is shorter
@@ -87,139 +75,105 @@ final class ProxyLoop {
      */
     private static final Duration LONG_HOLD = Duration.ofMillis(300);
 
-    /**
-     * A snapshot of the proxy's activity; the fields are those of
-     * {@link org.mfsha.agent.cluster.status.RecoveryStatus}.
-     */
-    record Counters(
-            boolean handingOver,
-            int proxiedClients,
-            long proxiedClientsTotal,
-            int delayedRequests,
-            long delayedTotal,
-            int resolvedCreates,
-            int replayedReplies) {
-        static final Counters NONE = new Counters(false, 0, 0, 0, 0, 0, 0);
+    /** What the proxy needs from the rest of the leader. Called on the proxy's thread. */
+    interface Host {
+        /** Returns the latest progress of the chunk registration. */
+        Registration.Progress registration();
+
+        /** Returns whether mfsmaster cannot accept all new connections. */
+        boolean isOverloaded();
+
+        /** Lets clients notice that their connections close now, so that they reconnect at once. */
+        void revealCloses();
+
+        /** Returns this process's limit of open files (proc_pid_limits(5)). Java raises it to the hard limit. */
+        default int maxDescriptors() throws IOException {
+            Matcher limit = Pattern.compile("Max open files +(\\d{1,9})")
+                    .matcher(Files.readString(Path.of("/proc/self/limits")));
+            return limit.find() ? Integer.parseInt(limit.group(1)) : 1 << 30;
+        }
     }
 
-    private final ProxySockets sockets;
-    private final BooleanSupplier prepareMove;
-    private final Supplier<CountDownLatch> movePort;
-    private final AcceptQueue<SocketChannel> accepted = new AcceptQueue<>(this::discard);
-    private final List<ProxyConnection> connecting = new ArrayList<>();
-    private final CountDownLatch finished = new CountDownLatch(1);
+    private final Interposer interposer;
+    private final LoanChannel loans;
     private final RecoveryPolicy policy;
     private final Pacing pacing;
-    private final Supplier<Registration.Progress> registration;
-    private final SequencedSet<ProxyConnection> connections = new LinkedHashSet<>();
-    private final Set<ProxyConnection> unflushed = new HashSet<>();
-    private final Deque<ProxyConnection> failed = new ArrayDeque<>();
-    private final ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    private final Host host;
+    private final Poller<Runnable> poller;
+    private final ProxyConnection.Context context;
+    private final Map<Long, ProxyConnection> connections = new LinkedHashMap<>();
+    private final Set<ProxyConnection> unflushed = new LinkedHashSet<>();
     private final Set<Long> resumedSessions = new HashSet<>();
     private final List<InetAddress> awaitedClients;
-    private final Semaphore ticks = new Semaphore(0);
-    private volatile Counters counters = Counters.NONE;
-    private volatile Duration unresolvedOutage;
-    private volatile AppendRisks appendRisks = AppendRisks.NONE;
-    private volatile ResendReport resends = ResendReport.NONE;
-    private final List<InetAddress> probedClients = new CopyOnWriteArrayList<>();
-    private volatile Optional<IOException> pathFailure = Optional.empty();
-    private volatile long pathWorkedAt;
+    private final Semaphore relayed = new Semaphore(0);
+    private final CountDownLatch handedOver = new CountDownLatch(1);
+    private final int maxDescriptors;
+
+    private volatile ProxyReport report;
+    private volatile AbsentMounts absentMounts;
+    private volatile Optional<String> waitingFor = Optional.empty();
+    private volatile Optional<String> bypass = Optional.empty();
     private volatile boolean stopped;
     private volatile boolean suspended;
     private volatile Supplier<Optional<Long>> repliesHeldSince = Optional::empty;
+
     private OptionalLong suspendedAt = OptionalLong.empty();
-    private OptionalLong listenerClosedAt = OptionalLong.empty();
-    private boolean movingPort;
-    private boolean acceptPaused;
-    private boolean failureLogged;
-    private boolean evicted;
+    private OptionalLong lacksDescriptorsSince = OptionalLong.empty();
     private boolean handingOver;
-    private int capacity;
+    private boolean hasLostReports;
     private long grownBytes;
-    private volatile Optional<String> waitingFor = Optional.empty();
-    private long nextDescriptionAt;
-    private long nextReportAt = BootClock.nanos() + REPORT_INTERVAL.toNanos();
+    private long surveyedAt = BootClock.nanos();
+    private long reportedAt = surveyedAt;
 
     /**
-     * Creates the loop; {@link #run} starts it.
+     * Creates the loop. {@link #run} must follow, and closes the channel.
      *
-     * @param prepareMove see {@link PortMove#prepare}
-     * @param movePort see {@link PortMove#start}
      * @param formerClients the address of each client connection of the previous master; empty if some may be unknown
      */
     ProxyLoop(
-            ProxySockets sockets,
-            BooleanSupplier prepareMove,
-            Supplier<CountDownLatch> movePort,
+            Interposer interposer,
+            LoanChannel loans,
             RecoveryPolicy policy,
             Pacing pacing,
-            Supplier<Registration.Progress> registration,
-            List<InetAddress> formerClients) {
-        this.awaitedClients = new ArrayList<>(formerClients);
-        this.sockets = sockets;
-        this.prepareMove = prepareMove;
-        this.movePort = movePort;
+            Host host,
+            List<InetAddress> formerClients)
+            throws IOException {
+        this.interposer = interposer;
+        this.loans = loans;
         this.policy = policy;
         this.pacing = pacing;
-        this.registration = registration;
-        this.unresolvedOutage = policy.unresolvedOutage(BootClock.nanos());
+        this.host = host;
+        this.awaitedClients = new ArrayList<>(formerClients);
+        this.maxDescriptors = host.maxDescriptors();
+        this.report = ProxyReport.of(policy, false, 0, surveyedAt);
+        this.absentMounts = policy.absentMounts(surveyedAt);
+        this.poller = new Poller<>();
+        this.context = new ProxyConnection.Context(
+                policy, loans, poller, ByteBuffer.allocateDirect(BUFFER_BYTES), this::receiveAppends, unflushed::add);
     }
 
     /**
-     * Runs until all clients are handed over or {@link #stop} is called. Closes all connections and the listener in any
-     * case.
-     *
-     * @throws IOException if the proxy cannot work on this host
+     * Runs until {@link #stop} is called or mfsmaster has exited, and closes the connections that are still lent. If it
+     * fails, their clients reconnect, and mfsmaster serves them directly.
      */
-    void run() throws IOException, InterruptedException {
-        pathWorkedAt = BootClock.nanos();
-        Workers.startOptional("proxy-path", Workers.Priority.INHERITED, this::monitorPath);
-        try (Selector selector = Selector.open()) {
+    void run() throws IOException {
+        try (loans;
+                poller) {
             try {
-                relay(selector);
+                relay();
             } catch (IOException | RuntimeException e) {
-                closeListener(selector);
-                // A client that found the port closed would sleep for two seconds.
-                var _ = movePort.get().await(1, TimeUnit.SECONDS);
+                interposer.stopLending();
+                absentMounts = AbsentMounts.NONE; // They can now return unnoticed.
+                host.revealCloses();
                 throw e;
             } finally {
-                accepted.discardAll();
-                // When the node stops serving, clients must not reconnect before the next leader resets them.
-                connections.forEach(connection -> connection.close(!stopped));
-                removeClosed();
-                failed.forEach(connection -> connection.reset(!stopped));
-                failed.clear();
-                unresolvedOutage = Duration.ZERO;
-                publish();
-            }
-        } finally {
-            finished.countDown();
-            sockets.listener().close();
-        }
-    }
-
-    /** Makes {@link #run} fail if mfsmaster cannot be reached from the clients' addresses for {@link #PATH_TIMEOUT}. */
-    private void monitorPath() throws InterruptedException {
-        int failures = 0;
-        while (!finished.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-            try {
-                long startedAt = BootClock.nanos();
-                if (!suspended && !probedClients.isEmpty()) {
-                    // One banned client must not end the protection of the others.
-                    sockets.probe(probedClients.get(failures % probedClients.size()));
-                }
-                pathWorkedAt = startedAt;
-                failures = 0;
-            } catch (IOException e) {
-                if (++failures >= MIN_FAILED_PROBES && BootClock.nanos() - pathWorkedAt >= PATH_TIMEOUT.toNanos()) {
-                    pathFailure = Optional.of(e);
-                }
+                connections.values().forEach(ProxyConnection::closeSockets);
+                report = report.stopped();
             }
         }
     }
 
-    /** Makes {@link #run} return within a few milliseconds. */
+    /** Makes {@link #run} return. An idle loop takes up to a second, but relays nothing meanwhile. */
     void stop() {
         stopped = true;
     }
@@ -229,32 +183,34 @@ final class ProxyLoop {
         suspended = isSuspended;
     }
 
-    /**
-     * Suspends the proxy's timeouts whenever synchronous replication holds back mfsmaster's replies for a long time.
-     * The supplier returns when the oldest held reply started to wait; see {@link Recovery#watchHeldReplies}.
-     */
+    /** See {@link Recovery#watchHeldReplies}. */
     void watchHeldReplies(Supplier<Optional<Long>> heldSince) {
         repliesHeldSince = heldSince;
     }
 
-    AppendRisks appendRisks() {
-        return appendRisks;
+    /** Returns the state as of the last tick. */
+    ProxyReport report() {
+        return report;
     }
 
-    ResendReport resends() {
-        return resends;
+    /** Returns {@link RecoveryPolicy#absentMounts} as of the last second. */
+    AbsentMounts absentMounts() {
+        return absentMounts;
     }
 
-    Counters counters() {
-        return counters;
+    /** Returns one of the events for which the proxy waits, as of the last second. */
+    Optional<String> waitingFor() {
+        return waitingFor;
     }
 
-    /**
-     * Returns the time that the next leader must add to the length of the outage if this master fails now. This is the
-     * latest value of {@link RecoveryPolicy#unresolvedOutage}, or zero once the proxy has stopped.
-     */
-    Duration unresolvedOutage() {
-        return unresolvedOutage;
+    /** Returns why a client was first served directly, although it needed the proxy. */
+    Optional<String> bypass() {
+        return bypass;
+    }
+
+    /** Waits until mfsmaster has the sockets of all clients but the late mounts, and returns whether it has. */
+    boolean awaitHandover(Duration timeout) throws InterruptedException {
+        return handedOver.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -262,153 +218,155 @@ final class ProxyLoop {
      * ({@code CLOCK_BOOTTIME}).
      */
     void awaitRelayed(long deadlineNanos) throws InterruptedException {
-        ticks.drainPermits();
-        // The current tick may have polled the sockets already.
-        boolean _ = ticks.tryAcquire(2, deadlineNanos - BootClock.nanos(), TimeUnit.NANOSECONDS);
+        relayed.drainPermits();
+        // The current round may have polled the sockets already.
+        boolean _ = relayed.tryAcquire(2, deadlineNanos - BootClock.nanos(), TimeUnit.NANOSECONDS);
     }
 
-    private void relay(Selector selector) throws IOException {
-        SelectionKey listening = sockets.listener().register(selector, SelectionKey.OP_ACCEPT);
-        capacity = Math.max(sockets.maxDescriptors() - SPARE_DESCRIPTORS, sockets.maxDescriptors() / 4) / 2;
-        long nextTick = BootClock.nanos();
-        long nextStep = nextTick;
-        while (!stopped && !(handingOver && connections.isEmpty())) {
-            selector.select(TICK.toMillis());
+    private void relay() throws IOException {
+        long tickedAt = BootClock.nanos() - IDLE_TICK.toNanos();
+        while (true) {
+            poller.watch(loans.descriptor(), this::receiveEvents, hasRoom() && lacksDescriptorsSince.isEmpty(), false);
+            List<Runnable> ready = poller.await(isIdle() ? IDLE_TICK : RecoveryPolicy.TICK);
+            if (stopped) {
+                return;
+            }
+            ready.forEach(Runnable::run);
             long now = BootClock.nanos();
-            for (SelectionKey key : selector.selectedKeys()) {
-                if (key.attachment() instanceof ProxyConnection connection && key.isValid()) {
-                    connection.ready(key, buffer, now);
-                    unflushed.add(connection);
-                } else if (key.equals(listening) && key.isValid()) {
-                    acceptAll(selector, now);
-                } else if (key.isValid()) {
-                    var channel = (SocketChannel) key.interestOps(0).channel();
-                    accepted.readable(channel, channel.socket().getInetAddress(), now);
-                }
-            }
-            selector.selectedKeys().clear();
-            connectAccepted(selector, now);
-            if (now - nextTick >= 0 || isTickUrgent()) {
-                tick(selector, now);
-                ticks.release();
-                nextTick = BootClock.nanos() + policy.tickInterval().toNanos();
-            }
-            if (now - nextStep >= 0 && now - listenerClosedAt.orElse(now) > 0 && suspendedAt.isEmpty()) {
-                nextStep = now + TICK.toNanos();
-                continueHandover(now);
+            if (now - tickedAt >= (isIdle() ? IDLE_TICK : policy.tickInterval()).toNanos() || isTickUrgent()) {
+                tick(now);
+                tickedAt = BootClock.nanos();
             }
             pacing.setDemand(policy.demand(now));
-            if (listening.isValid()) {
-                listening.interestOps(acceptPaused ? 0 : SelectionKey.OP_ACCEPT);
-            }
-            while (!unflushed.isEmpty()) {
-                List<ProxyConnection> due = List.copyOf(unflushed);
-                unflushed.clear();
-                for (ProxyConnection connection : due) {
-                    connection.flush();
-                    grownBytes += connection.takeGrowth();
-                }
+            flushAll();
+            if (ready.size() < Poller.MAX_READY && relayed.hasQueuedThreads()) {
+                relayed.release();
             }
         }
+    }
+
+    private boolean isIdle() {
+        return handedOver.getCount() == 0 && connections.isEmpty() && report.proxiedClients() == 0;
     }
 
     private boolean isTickUrgent() {
-        return grownBytes > MAX_UNCHECKED_BYTES || (suspended && suspendedAt.isEmpty()) || ticks.hasQueuedThreads();
+        return grownBytes > MAX_UNCHECKED_BYTES || (suspended && suspendedAt.isEmpty());
+    }
+
+    private void flushAll() {
+        while (!unflushed.isEmpty()) {
+            List<ProxyConnection> due = List.copyOf(unflushed);
+            unflushed.clear();
+            for (ProxyConnection connection : due) {
+                long now = BootClock.nanos();
+                connection.flush(interposer.hasLease(now), now);
+                grownBytes += connection.takeGrowth();
+                if (connection.isClosed()) {
+                    connections.remove(connection.loanId(), connection);
+                }
+            }
+        }
+    }
+
+    /** Returns how many clients the proxy can serve. Each takes two descriptors. */
+    private int capacity() {
+        return Math.max(maxDescriptors - SPARE_DESCRIPTORS, maxDescriptors / 4) / 2;
+    }
+
+    private boolean hasRoom() {
+        return connections.size() < capacity() + MAX_EXCESS;
+    }
+
+    /** The policy must know the appends of mfsmaster's earlier iterations before it sees a reply to a late mount. */
+    private void receiveAppends() {
+        if (handingOver) {
+            receiveEvents();
+        }
+    }
+
+    private void receiveEvents() {
+        try {
+            for (int count = 0; count < MAX_EVENTS && hasRoom(); count++) {
+                Optional<LoanEvent> event = loans.receive();
+                lacksDescriptorsSince = OptionalLong.empty();
+                if (event.isEmpty()) {
+                    return;
+                }
+                handle(event.get(), BootClock.nanos());
+            }
+        } catch (IOException e) {
+            switch (e instanceof LinuxException failure ? failure.errno() : 0) {
+                case Errno.EPIPE -> stopped = true; // The guard reports mfsmaster's exit.
+                case Errno.EMFILE ->
+                    lacksDescriptorsSince = OptionalLong.of(lacksDescriptorsSince.orElse(BootClock.nanos()));
+                default -> throw new UncheckedIOException("could not receive a socket: " + e.getMessage(), e);
+            }
+        }
+    }
+
+    private void handle(LoanEvent event, long now) throws IOException {
+        switch (event) {
+            case LoanEvent.Lent loan -> borrow(loan, now);
+            case LoanEvent.Declined(long id) ->
+                Optional.ofNullable(connections.get(id)).ifPresent(connection -> connection.declined(now));
+            case LoanEvent.Appended(long session, long inode) -> policy.appended(session, inode, now);
+            case LoanEvent.Bypassed(long session) ->
+                bypassed(session, "the agent was frozen, mfsmaster had no free descriptor, or it is an unusual client");
+        }
+    }
+
+    private void borrow(LoanEvent.Lent loan, long now) throws IOException {
+        var connection = new ProxyConnection(loan, context, now);
+        if (connections.putIfAbsent(loan.id(), connection) != null) {
+            connection.closeSockets();
+            throw new IOException("mfsmaster has lent two sockets with the ID " + loan.id());
+        }
+        unflushed.add(connection);
+        if (connections.size() > capacity()) {
+            bypassed(loan.session(), descriptorAdvice());
+        } else {
+            connection.proxy().ifPresent(session -> countReconnection(session, loan.address()));
+        }
+    }
+
+    private String descriptorAdvice() {
+        return "the agent may open only " + maxDescriptors + " files. Raise that limit (LimitNOFILE) to at least 65536";
+    }
+
+    private void bypassed(long session, String cause) {
+        if (policy.needsLoan(session)) {
+            reportBypass("session " + session + " was served directly, because " + cause);
+        }
+        policy.bypassed(session);
+    }
+
+    private void reportBypass(String description) {
+        LOG.log(bypass.isEmpty() ? Level.WARNING : Level.DEBUG, "recovery proxy: {0}", description);
+        bypass = bypass.or(() -> Optional.of(description));
     }
 
     /**
-     * A failure, such as a lack of file descriptors, is only logged, so that it does not disconnect the existing
-     * clients.
+     * Records that a client of the previous master has reconnected. Several mounts can share an address, so a second
+     * connection of the same session must not be counted as another mount.
      */
-    private void acceptAll(Selector selector, long now) {
-        try {
-            for (int count = 0; count < MAX_ACCEPTS; count++) {
-                Optional<SocketChannel> channel = sockets.accept();
-                if (channel.isEmpty()) {
-                    return;
-                }
-                channel.get().register(selector, SelectionKey.OP_READ);
-                accepted.add(channel.get(), now);
-            }
-        } catch (IOException e) {
-            logConnectionFailure("accept a connection", e);
-            acceptPaused = true;
-            accepted.turnedAway(now);
+    private void countReconnection(long session, InetAddress address) {
+        if (handingOver) {
+            LOG.log(
+                    Level.INFO,
+                    "recovering the late mount on {0} (session {1})",
+                    address.getHostAddress(),
+                    String.valueOf(session));
+        } else if (awaitedClients.contains(address) // Bounds the number of recorded sessions.
+                && resumedSessions.add(session)
+                && awaitedClients.remove(address)
+                && awaitedClients.isEmpty()) {
+            policy.allConnectionsRestored();
         }
     }
 
-    private void connectAccepted(Selector selector, long now) throws IOException {
-        if (accepted.expire(2 * (capacity - connections.size() + MAX_ACCEPTS), now)) {
-            policy.turnedAway(now);
-        }
-        if (accepted.isStuck()) {
-            throw new IOException("it could not admit more than " + connections.size()
-                    + " connections. Raise the agent's limit of " + sockets.maxDescriptors()
-                    + " open files (LimitNOFILE) to at least 65536, and check the host's load");
-        }
-        connecting.removeIf(connection -> !connection.isConnecting(now));
-        int room = movingPort ? 0 : Math.min(MAX_CONNECTING - connecting.size(), capacity - connections.size());
-        for (int count = 0; count < room && accepted.hasNext(); count++) {
-            SocketChannel downstream = accepted.next();
-            InetAddress client = downstream.socket().getInetAddress();
-            if (probedClients.size() < MIN_FAILED_PROBES && !probedClients.contains(client)) {
-                probedClients.add(client);
-            }
-            try {
-                if (count == 0) {
-                    sockets.restoreRules(); // Otherwise mfsmaster might see another address, and apply its exports.
-                }
-                var connection = new ProxyConnection(
-                        downstream, sockets.connectAs(client), selector, sockets, policy, unflushed::add);
-                connections.add(connection);
-                connecting.add(connection);
-                unflushed.add(connection);
-            } catch (IOException e) {
-                logConnectionFailure("connect to mfsmaster for " + client.getHostAddress(), e);
-                discard(downstream);
-            }
-        }
-    }
-
-    private void discard(SocketChannel downstream) {
-        try (downstream) {
-            sockets.makeCloseVisible(downstream);
-        } catch (IOException e) {
-            logConnectionFailure("close a connection", e);
-        }
-    }
-
-    private void logConnectionFailure(String action, IOException e) {
-        LOG.log(
-                failureLogged ? Level.DEBUG : Level.WARNING,
-                "recovery proxy: could not {0}: {1}",
-                action,
-                e.getMessage());
-        failureLogged = true;
-    }
-
-    private void tick(Selector selector, long now) throws IOException {
-        if (pathFailure.isPresent()) {
-            throw pathFailure.orElseThrow();
-        }
+    private void tick(long now) throws IOException {
         grownBytes = 0;
-        acceptPaused = false;
-        for (ProxyConnection connection : connections) {
-            countReconnection(connection);
-            if (connection.hasConnectTimedOut(now)) {
-                connection.close(true);
-            } else if (connection.hasCloseTimedOut(now)) {
-                connection.close(false);
-            } else if (connection.hasStoppedReading(now)) {
-                evict(connection, "it does not read its replies");
-            }
-        }
-        limitUnregistered();
-        removeClosed();
-        while (!failed.isEmpty() && pathWorkedAt - failed.getFirst().failedAt().orElseThrow() > 0) {
-            ProxyConnection connection = failed.removeFirst();
-            connection.reset(!connection.hasMasterResponded());
-        }
+        connections.values().forEach(connection -> connection.tick(now));
         limitMemory();
         Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
         boolean unreachable = suspended || heldSince.isPresent();
@@ -418,154 +376,103 @@ final class ProxyLoop {
         suspendedAt.ifPresent(since -> policy.suspended(Duration.ofNanos(now - since), now));
         if (!unreachable) {
             suspendedAt = OptionalLong.empty();
-            policy.updatePacing(pacing.turn());
-            policy.tick(registration.get(), now);
-            if (listenerClosedAt.isEmpty() && policy.isRecovered(now) && prepareMove.getAsBoolean()) {
-                acceptAll(selector, now); // Closing the listener resets what is left in its backlog.
-                closeListener(selector);
-                listenerClosedAt = OptionalLong.of(now);
-            }
-            logPendingWork(now);
+            advance(now);
         }
-        unresolvedOutage = policy.unresolvedOutage(now);
-        publish();
-    }
-
-    private void removeClosed() {
-        connections.stream()
-                .filter(connection -> connection.failedAt().isPresent())
-                .forEach(failed::add);
-        connections.removeIf(ProxyConnection::isClosed);
-    }
-
-    /** Returns one of the events for which the proxy waits, as of the last second. Thread-safe. */
-    Optional<String> waitingFor() {
-        return waitingFor;
-    }
-
-    private void logPendingWork(long now) {
-        if (now - nextDescriptionAt >= 0) {
-            nextDescriptionAt = now + Duration.ofSeconds(1).toNanos();
-            waitingFor = policy.pendingWork(now).findFirst();
+        publish(suspendedAt.orElse(now));
+        // Only the next tick hands clients over, so the interposer reports every append that the policy does not see.
+        if (policy.needsLoans()) {
+            interposer.keepLending(
+                    now + FREEZE_TIMEOUT.toNanos(),
+                    !report.unknownReservations().isEmpty());
+        } else {
+            interposer.stopLending();
         }
-        if (now - nextReportAt >= 0) {
-            nextReportAt = now + REPORT_INTERVAL.toNanos();
+        if (policy.isHandedOver() && connections.values().stream().noneMatch(each -> each.isReturning(now))) {
+            handedOver.countDown();
+        }
+        checkChannel(now);
+    }
+
+    private void advance(long now) {
+        policy.updatePacing(pacing.turn());
+        policy.tick(host.registration(), now);
+        if (!handingOver && policy.isRecovered(now)) {
+            handingOver = true;
+            policy.startHandover(now);
+            survey(now);
+        }
+        if (now - surveyedAt >= SURVEY_INTERVAL) {
+            survey(now);
+        }
+    }
+
+    /** Does the work that is too expensive for each tick. */
+    private void survey(long now) {
+        surveyedAt = now;
+        absentMounts = policy.absentMounts(now);
+        waitingFor = policy.pendingWork(now).findFirst();
+        if (!handingOver && host.isOverloaded()) {
+            policy.turnedAway(now);
+        }
+        if (waitingFor.isPresent() && now - reportedAt >= REPORT_INTERVAL) {
+            reportedAt = now;
             List<String> pending = policy.pendingWork(now).toList();
-            if (!pending.isEmpty()) {
-                LOG.log(
-                        Level.INFO,
-                        "recovery after the takeover is waiting for {0}{1}",
-                        String.join("; ", pending.subList(0, Math.min(pending.size(), MAX_REPORTED))),
-                        pending.size() > MAX_REPORTED ? "; and " + (pending.size() - MAX_REPORTED) + " more" : "");
+            LOG.log(
+                    Level.INFO,
+                    "recovery after the takeover is waiting for {0}{1}",
+                    String.join("; ", pending.subList(0, Math.min(pending.size(), MAX_REPORTED))),
+                    pending.size() > MAX_REPORTED ? "; and " + (pending.size() - MAX_REPORTED) + " more" : "");
+        }
+    }
+
+    private void checkChannel(long now) throws IOException {
+        if (!hasLostReports && interposer.hasLostReports()) {
+            hasLostReports = true;
+            policy.bypassedByUnknown();
+            reportBypass("the agent has missed reports of mfsmaster, so absent mounts are served directly");
+        }
+        if (lacksDescriptorsSince.isPresent()) {
+            if (now - lacksDescriptorsSince.getAsLong() >= FREEZE_TIMEOUT.toNanos()) {
+                throw new IOException(descriptorAdvice());
             }
+            receiveEvents();
         }
     }
 
-    /**
-     * Records that a client of the previous master has reconnected. Several mounts can share an address, so a new
-     * session or a second connection of the same session must not be counted as another mount.
-     */
-    private void countReconnection(ProxyConnection connection) {
-        OptionalLong session = connection.resumedSession();
-        if (session.isPresent()
-                && awaitedClients.contains(connection.clientAddress()) // Bounds the number of recorded sessions.
-                && resumedSessions.add(session.getAsLong())
-                && awaitedClients.remove(connection.clientAddress())
-                && awaitedClients.isEmpty()) {
-            policy.allConnectionsRestored();
-        }
-    }
-
-    /**
-     * Closes the oldest unauthenticated connections of each address that exceeds its limit. A real client registers
-     * within a few round trips.
-     */
-    private void limitUnregistered() {
-        Map<InetAddress, Integer> counts = new HashMap<>();
-        for (ProxyConnection connection : connections.reversed()) {
-            if (!connection.isClosed()
-                    && !connection.isRegistered()
-                    && counts.merge(connection.clientAddress(), 1, Integer::sum) > MAX_UNREGISTERED_PER_ADDRESS) {
-                evict(connection, "its address has too many connections without a session");
-            }
-        }
-    }
-
-    /**
-     * Closes connections until the memory limit is met: those without a session first, and within each group the
-     * largest first.
-     */
+    /** Closes the largest connections until the memory limit is met. */
     private void limitMemory() {
-        long excess =
-                connections.stream().mapToLong(ProxyConnection::retainedBytes).sum() - MAX_RETAINED_BYTES;
+        long excess = connections.values().stream()
+                        .mapToLong(ProxyConnection::retainedBytes)
+                        .sum()
+                - MAX_RETAINED_BYTES;
         if (excess > 0) {
-            List<ProxyConnection> open = new ArrayList<>(connections);
-            open.sort(Comparator.comparing(ProxyConnection::isRegistered)
-                    .thenComparingLong(connection -> -connection.retainedBytes()));
+            List<ProxyConnection> open = new ArrayList<>(connections.values());
+            open.sort(Comparator.comparingLong(connection -> -connection.retainedBytes()));
             for (int i = 0; excess > 0; i++) {
                 excess -= open.get(i).retainedBytes();
-                evict(open.get(i), "the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB");
-                connections.remove(open.get(i));
+                open.get(i).evict("the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB");
             }
         }
     }
 
-    /**
-     * Closes a connection that exceeds a limit. After the first eviction, unauthenticated peers are logged only at
-     * debug level, so that they cannot flood the log.
-     */
-    private void evict(ProxyConnection connection, String reason) {
-        Level level = evicted && !connection.isRegistered() ? Level.DEBUG : Level.WARNING;
-        LOG.log(level, "recovery proxy: closing the connection from client {0}: {1}", connection, reason);
-        evicted = true;
-        connection.close(true);
-    }
-
-    /** Takes the next step of the handover. Clients leave only when mfsmaster has the client port. */
-    private void continueHandover(long now) {
-        if (handingOver) {
-            try {
-                policy.handOver(sockets.masterBacklog(), now);
-            } catch (IOException e) {
-                logConnectionFailure("read mfsmaster's backlog, so the handover is slow", e);
-            }
-            return;
-        }
-        // The move resets the connections in mfsmaster's backlog.
-        movingPort |= (connecting.isEmpty() && !accepted.hasNext())
-                || now - listenerClosedAt.getAsLong() >= LAST_CONNECT_TIMEOUT.toNanos();
-        if (movingPort && movePort.get().getCount() == 0) {
-            accepted.discardAll();
-            handingOver = true;
-            policy.startHandover();
-        }
-    }
-
-    private void closeListener(Selector selector) throws IOException {
-        sockets.listener().close();
-        selector.selectNow(); // A channel that is registered with a selector is closed only at the next select.
-    }
-
-    private void publish() {
-        long now = suspendedAt.orElseGet(BootClock::nanos);
-        appendRisks = policy.appendRisks(now);
-        int logged = resends.failed().size();
-        resends = policy.resendReport(now);
-        resends.failed().stream()
+    private void publish(long now) {
+        List<AppendRisks.File> knownRisks = report.appendRisks().files();
+        int logged = report.resends().failed().size();
+        report = ProxyReport.of(policy, handingOver, connections.size(), now);
+        report.resends().failed().stream()
                 .skip(logged)
                 .forEach(request -> LOG.log(
                         Level.WARNING,
                         "a request failed with EIO because it may have been executed already; check its result: {0}",
                         request.summary() + " (" + request.details() + ")"));
-        counters = new Counters(
-                handingOver,
-                (int) connections.stream()
-                        .filter(ProxyConnection::isProxiedSession)
-                        .count(),
-                policy.registeredTotal(),
-                policy.delayedRequests(),
-                policy.delayedTotal(),
-                policy.resolvedCreates(),
-                policy.replayedReplies());
+        if (handedOver.getCount() == 0) { // The recovery logs the earlier ones, with their paths.
+            report.appendRisks().files().stream()
+                    .skip(knownRisks.size())
+                    .forEach(file -> LOG.log(
+                            Level.WARNING,
+                            "appends to inode {0} continued while session {1} was absent, so its older writes to that file fail",
+                            String.valueOf(file.inode()),
+                            String.valueOf(file.session())));
+        }
     }
 }

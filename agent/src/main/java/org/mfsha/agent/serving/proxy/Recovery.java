@@ -4,10 +4,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.channels.Selector;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,14 +32,14 @@ import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
-import org.mfsha.agent.master.MasterLauncher;
-import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
+import org.mfsha.linux.net.LoanChannel;
 import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
@@ -52,7 +49,8 @@ import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Manages the recovery of a newly promoted mfsmaster: proxies its clients, and monitors chunk registration.
+ * Manages the recovery of a newly promoted mfsmaster: proxies its clients, and monitors chunk registration. When the
+ * recovery is complete, only the proxy's thread is left, for the mounts that return later.
  *
  * <p>Call {@link #prepare} before the node acquires the virtual IP, {@link #start} when mfsmaster is listening, and
  * {@link #close} when the node stops serving. A failure of the proxy never fails the takeover; it is reported by
@@ -60,7 +58,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
  */
 public final class Recovery implements AutoCloseable {
     private static final Logger LOG = System.getLogger(Recovery.class.getName());
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_LOGGED_SESSIONS = 100;
 
     /**
@@ -119,12 +117,6 @@ public final class Recovery implements AutoCloseable {
         void onRegistered();
     }
 
-    /** Changes a setting of mfsmaster. The call is retried after a failure. */
-    public interface Reconfiguration {
-        /** Writes the configuration. */
-        void apply() throws IOException;
-    }
-
     /** The reasons why clients may temporarily be unable to reach mfsmaster. */
     public enum Pause {
         /** The lease has expired, and the guard has suspended mfsmaster. */
@@ -133,10 +125,10 @@ public final class Recovery implements AutoCloseable {
         DRAINING
     }
 
-    private record Running(
-            long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop, PortMove move, Thread thread) {}
+    private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop) {}
 
     private final VirtualIp virtualIp;
+    private final Interposer interposer;
     private final List<ClientConnection> awaitedChunkservers;
     private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
@@ -146,7 +138,7 @@ public final class Recovery implements AutoCloseable {
     private final FormerPeers formerPeers;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
-    private volatile Optional<ProxySockets> sockets = Optional.empty();
+    private volatile Optional<LoanChannel> loans = Optional.empty();
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
@@ -156,11 +148,13 @@ public final class Recovery implements AutoCloseable {
 
     private Recovery(
             VirtualIp virtualIp,
+            Interposer interposer,
             FormerPeers formerPeers,
             KnownChunkservers chunkservers,
             Pacing pacing,
             Config config) {
         this.virtualIp = virtualIp;
+        this.interposer = interposer;
         this.formerPeers = formerPeers;
         this.chunkservers = chunkservers;
         this.pacing = pacing;
@@ -175,7 +169,7 @@ public final class Recovery implements AutoCloseable {
                 BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
     }
 
-    /** Starts to listen on the client port. The connections are held until {@link #start}. */
+    /** Makes the interposer lend the sockets of the clients. Their requests wait until {@link #start}. */
     public static Recovery prepare(
             VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
         // The benchmarks create this file for their comparison with an unpaced registration.
@@ -183,8 +177,8 @@ public final class Recovery implements AutoCloseable {
         var pacing = new Pacing(
                 paced ? interposer::startRegistrationTurn : _ -> {},
                 formerPeers.chunkservers().size());
-        var recovery = new Recovery(virtualIp, formerPeers, cluster.chunkservers(), pacing, config);
-        recovery.sockets = recovery.openProxy();
+        var recovery = new Recovery(virtualIp, interposer, formerPeers, cluster.chunkservers(), pacing, config);
+        recovery.loans = recovery.startLending();
         if (recovery.isProxying()
                 && recovery.awaitedChunkservers.size()
                         < formerPeers.chunkservers().size()) {
@@ -196,24 +190,24 @@ public final class Recovery implements AutoCloseable {
     /** Loads and links the code that {@link #prepare} needs, so that this does not delay a takeover. */
     public static void warmUp() {
         try {
-            Selector.open().close();
+            LoanChannel.warmUp();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the recovery proxy will not work on this host: {0}", e.getMessage());
         }
     }
 
-    private Optional<ProxySockets> openProxy() {
+    private Optional<LoanChannel> startLending() {
         try {
-            return Optional.of(new ProxySockets.Transparent(virtualIp.openProxy()));
+            return Optional.of(interposer.startLending());
         } catch (IOException e) {
             proxyFailed(e);
             return Optional.empty();
         }
     }
 
-    /** Returns whether clients connect to the proxy. */
+    /** Returns whether the proxy gets the sockets of the clients. */
     public boolean isProxying() {
-        return sockets.isPresent();
+        return loans.isPresent();
     }
 
     /** Returns the peers of the previous leader. */
@@ -231,23 +225,53 @@ public final class Recovery implements AutoCloseable {
         return Duration.ofNanos(BootClock.nanos() - outageStartNanos);
     }
 
-    /** Starts the recovery threads for the promoted standby. Must be called only once. */
-    public void start(PreviousMaster previous, Standby promoted, MasterLauncher launcher, ChunkJobs jobs) {
+    /** Starts the recovery threads. Must be called only once. */
+    public void start(PreviousMaster previous, ChunkJobs jobs) {
         long now = BootClock.nanos();
-        Path replicaDir = promoted.replica().directory();
-        Runnable reload = promoted.master()::reload;
         mounts = previous.mounts();
         notCarriedOver = previous.notCarriedOver();
         appendsPreserved = previous.appendsPreserved();
         var policy = new RecoveryPolicy(previous, now);
         var monitor = new RegistrationMonitor(virtualIp, expectation, jobs, chunkservers, closed);
-        var move = new PortMove(virtualIp, () -> launcher.allowClients(replicaDir), reload, closed);
-        Optional<ProxyLoop> loop = sockets.map(opened -> new ProxyLoop(
-                opened, move::prepare, move::start, policy, pacing, monitor::progress, formerAddresses()));
-        Thread polling = Workers.start("registration", () -> monitor.run(pacing));
-        Thread thread = Workers.unstarted("recovery-proxy", () -> run(jobs, loop, move, polling, now));
-        running = Optional.of(new Running(now, monitor, loop, move, thread));
-        thread.start();
+        Optional<ProxyLoop> loop = loans.flatMap(channel -> createLoop(channel, policy, monitor));
+        var current = new Running(now, monitor, loop);
+        running = Optional.of(current);
+        Workers.start("recovery-proxy", () -> runProxy(jobs, loop));
+        Workers.start("recovery", () -> runUntilComplete(current));
+    }
+
+    private Optional<ProxyLoop> createLoop(LoanChannel channel, RecoveryPolicy policy, RegistrationMonitor monitor) {
+        try {
+            var host = new LocalHost(virtualIp, monitor);
+            return Optional.of(new ProxyLoop(interposer, channel, policy, pacing, host, formerAddresses()));
+        } catch (IOException e) {
+            proxyFailed(e);
+            virtualIp.revealClientCloses();
+            closeLoans();
+            return Optional.empty();
+        }
+    }
+
+    private record LocalHost(VirtualIp virtualIp, RegistrationMonitor monitor) implements ProxyLoop.Host {
+        @Override
+        public Registration.Progress registration() {
+            return monitor.progress();
+        }
+
+        @Override
+        public boolean isOverloaded() {
+            try {
+                return virtualIp.isOverloaded();
+            } catch (IOException e) {
+                LOG.log(Level.DEBUG, "could not read mfsmaster's backlog: {0}", e.getMessage());
+                return false;
+            }
+        }
+
+        @Override
+        public void revealCloses() {
+            virtualIp.revealClientCloses();
+        }
     }
 
     /** Returns nothing at a large site, where the list may lack the newest mounts. */
@@ -259,34 +283,30 @@ public final class Recovery implements AutoCloseable {
                         .toList();
     }
 
-    private void run(ChunkJobs jobs, Optional<ProxyLoop> loop, PortMove move, Thread polling, long startedAt) {
+    private void runProxy(ChunkJobs jobs, Optional<ProxyLoop> loop) throws InterruptedException {
         jobs.beforeClients();
-        try {
-            Duration unsafe = MasterProbe.initialize(new InetSocketAddress(
-                    virtualIp.clientEndpoint().getAddress(), virtualIp.ports().privateClients()));
+        if (loop.isPresent()) {
+            Duration unsafe = MasterProbe.initialize(virtualIp.clientEndpoint());
             var _ = closed.await(unsafe.toNanos(), TimeUnit.NANOSECONDS);
-            if (loop.isPresent()) {
+            try {
                 loop.get().run();
+            } catch (IOException | RuntimeException e) {
+                proxyFailed(e);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException e) {
-            proxyFailed(e);
         }
-        try {
-            while (closed.getCount() > 0 && !move.start().await(100, TimeUnit.MILLISECONDS)) {
-                // The move reports its failures.
-            }
-            releasePorts();
-            reportAppendRisks();
-            while (closed.getCount() > 0 && !polling.join(Duration.ofMillis(100))) {
-                // Without the proxy, the recovery still lasts until registration has finished.
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    }
+
+    /** Without the proxy, the recovery still lasts until registration has finished. */
+    private void runUntilComplete(Running current) throws InterruptedException {
+        current.monitor().run(pacing);
+        while (closed.getCount() > 0
+                && proxyFailure.isEmpty()
+                && !current.loop().orElseThrow().awaitHandover(Duration.ofMillis(100))) {
+            // The policy bounds this wait.
         }
+        reportAppendRisks();
         if (closed.getCount() > 0) {
-            duration = Optional.of(Duration.ofNanos(BootClock.nanos() - startedAt));
+            duration = Optional.of(Duration.ofNanos(BootClock.nanos() - current.startedAt()));
             RecoveryStatus result = status();
             LOG.log(
                     Level.INFO,
@@ -294,16 +314,21 @@ public final class Recovery implements AutoCloseable {
                             + " and {2} resent requests got their original reply",
                     result.elapsedMillis(),
                     result.delayedRequestsTotal(),
-                    loop.map(ended -> ended.counters().replayedReplies()).orElse(0));
+                    report().replayedReplies());
         }
     }
 
-    private AppendRisks appendRisks() {
-        return running.flatMap(Running::loop).map(ProxyLoop::appendRisks).orElse(AppendRisks.NONE);
+    private ProxyReport report() {
+        return running.flatMap(Running::loop).map(ProxyLoop::report).orElse(ProxyReport.NONE);
+    }
+
+    /** Returns the mounts that have missed this takeover or an earlier one, and have not been recovered since. */
+    public AbsentMounts absentMounts() {
+        return running.flatMap(Running::loop).map(ProxyLoop::absentMounts).orElse(AbsentMounts.NONE);
     }
 
     private AppendOutcome appendOutcome() {
-        AppendRisks risks = appendRisks();
+        AppendRisks risks = report().appendRisks();
         // No paths, because the status is served without authentication.
         List<String> files = risks.files().stream()
                 .map(file -> "inode " + file.inode() + " (" + mounts.hostOf(file.session()) + ")")
@@ -312,11 +337,11 @@ public final class Recovery implements AutoCloseable {
     }
 
     private void reportAppendRisks() {
-        AppendRisks risks = appendRisks();
+        AppendRisks risks = report().appendRisks();
         List<Long> inodes = risks.inodes();
         Map<Long, String> paths = new HashMap<>();
         if (!inodes.isEmpty() && closed.getCount() > 0) {
-            try (MasterProbe probe = virtualIp.probeMaster(STOP_TIMEOUT)) {
+            try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
                 for (long inode : inodes) {
                     paths.put(inode, Printable.of(probe.path(inode)));
                 }
@@ -353,26 +378,31 @@ public final class Recovery implements AutoCloseable {
         if (phase != Phase.HANDOVER && phase != Phase.COMPLETE) {
             return notCarriedOver;
         }
-        return (proxyFailure.isPresent() ? notCarriedOver : appendRisks().absentSessions())
-                .stream().filter(isConnected.negate()).collect(Collectors.toUnmodifiableSet());
+        return proxyFailure.isPresent()
+                ? notCarriedOver.stream().filter(isConnected.negate()).collect(Collectors.toUnmodifiableSet())
+                : report().unknownReservations();
     }
 
     private void proxyFailed(Exception e) {
-        LOG.log(Level.ERROR, "the recovery proxy failed; clients now connect to mfsmaster directly", e);
+        LOG.log(Level.ERROR, "the recovery proxy failed; mfsmaster serves all clients directly", e);
         proxyFailure = Optional.of(Failures.message(e).lines().findFirst().orElse(e.toString()));
     }
 
-    private void releasePorts() {
-        try {
-            virtualIp.releaseClientPorts();
-        } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not close the listener of the recovery proxy: {0}", e.getMessage());
-        }
+    /** Returns why some or all clients were served without the proxy. */
+    private Optional<String> failure() {
+        return proxyFailure.or(() -> running.flatMap(Running::loop).flatMap(ProxyLoop::bypass));
     }
 
-    /** Returns why neither the proxy nor mfsmaster accepts new clients, if that has lasted for several seconds. */
-    public Optional<String> portProblem() {
-        return running.flatMap(current -> current.move().problem());
+    /** Ends the lending if no loop owns the channel. */
+    private void closeLoans() {
+        interposer.stopLending();
+        try {
+            if (loans.isPresent()) {
+                loans.get().close();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not close the channel of the recovery proxy: {0}", e.getMessage());
+        }
     }
 
     /** Returns the current progress, or the final result. Valid only after {@link #start}. */
@@ -380,7 +410,7 @@ public final class Recovery implements AutoCloseable {
         Running current = running.orElseThrow();
         Optional<Duration> total = duration;
         Registration.Progress progress = current.monitor().progress();
-        ProxyLoop.Counters counters = current.loop().map(ProxyLoop::counters).orElse(ProxyLoop.Counters.NONE);
+        ProxyReport counters = report();
         Phase phase = total.isPresent()
                 ? Phase.COMPLETE
                 : counters.handingOver() ? Phase.HANDOVER : progress.settled() ? Phase.CLIENTS : Phase.REGISTRATION;
@@ -400,16 +430,13 @@ public final class Recovery implements AutoCloseable {
                 counters.delayedRequests(),
                 counters.delayedTotal(),
                 counters.resolvedCreates(),
-                proxyFailure,
+                failure(),
                 Optional.of(appendOutcome()),
                 total.isPresent()
                         ? Optional.empty()
-                        : current.monitor()
-                                .waitingFor()
-                                .or(() -> current.loop().flatMap(ProxyLoop::waitingFor))
-                                .or(current.move()::waitingFor),
+                        : current.monitor().waitingFor().or(() -> current.loop().flatMap(ProxyLoop::waitingFor)),
                 pacing.turn().isPresent(),
-                current.loop().map(ProxyLoop::resends).flatMap(Recovery::resendOutcome));
+                resendOutcome(counters.resends()));
     }
 
     private static Optional<ResendOutcome> resendOutcome(ResendReport report) {
@@ -423,7 +450,7 @@ public final class Recovery implements AutoCloseable {
 
     /** Returns the failure of the proxy, if any. It is listed for as long as this node is serving. */
     public Optional<Problem> proxyProblem() {
-        return proxyFailure
+        return failure()
                 .map(reason -> "the recovery proxy failed, so appends may have been overwritten: " + reason)
                 .map(ProblemId.RECOVERY_PROXY_FAILED::problem);
     }
@@ -443,8 +470,7 @@ public final class Recovery implements AutoCloseable {
         if (!current.monitor().progress().finished()) {
             awaited.addAll(awaitedChunkservers);
         }
-        if (duration.isEmpty()
-                && !current.loop().map(loop -> loop.counters().handingOver()).orElse(false)) {
+        if (duration.isEmpty() && !report().handingOver()) {
             awaited.addAll(formerClients);
         }
         // A peer that has reconnected has another port.
@@ -464,7 +490,7 @@ public final class Recovery implements AutoCloseable {
      * {@link RecoveryPolicy#unresolvedOutage}.
      */
     public Duration unresolvedOutage() {
-        return running.flatMap(Running::loop).map(ProxyLoop::unresolvedOutage).orElse(Duration.ZERO);
+        return report().unresolvedOutage();
     }
 
     /**
@@ -496,7 +522,7 @@ public final class Recovery implements AutoCloseable {
      */
     public void awaitRelayed(long deadlineNanos) throws InterruptedException {
         Running current = running.orElseThrow();
-        if (current.loop().isPresent() && current.loop().get().counters().proxiedClients() > 0) {
+        if (current.loop().isPresent() && report().proxiedClients() > 0) {
             current.loop().get().awaitRelayed(deadlineNanos);
         }
     }
@@ -506,21 +532,10 @@ public final class Recovery implements AutoCloseable {
         closed.countDown();
     }
 
-    /** Closes all proxied connections without notifying the clients. */
+    /** Makes the proxy close the lent sockets. Does not wait, because it sends nothing once the lease has ended. */
     @Override
     public void close() {
         cancel();
-        running.ifPresentOrElse(Recovery::stop, this::releasePorts);
-    }
-
-    private static void stop(Running current) {
-        current.loop().ifPresent(ProxyLoop::stop);
-        try {
-            if (!current.thread().join(STOP_TIMEOUT)) {
-                LOG.log(Level.WARNING, "the recovery proxy did not stop within {0} s", STOP_TIMEOUT.toSeconds());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        running.flatMap(Running::loop).ifPresentOrElse(ProxyLoop::stop, this::closeLoans);
     }
 }

@@ -5,7 +5,7 @@
  * <p>{@link org.mfsha.agent.serving.proxy.Recovery} manages one recovery and its threads:
  * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration,
  * and {@code ProxyLoop} relays all connections.
- * The decision logic is in {@link org.mfsha.moosefs.recovery}, the kernel interface is
- * {@link org.mfsha.linux.net.TransparentProxy}, and {@code docs/design/recovery.md} describes the design.
+ * The decision logic is in {@link org.mfsha.moosefs.recovery}, the sockets come from
+ * {@link org.mfsha.linux.net.LoanChannel}, and {@code docs/design/recovery.md} describes the design.
  */
 package org.mfsha.agent.serving.proxy;

@@ -7,10 +7,13 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,6 +45,9 @@ final class Announcer {
     /** Spreads the further batches, so that their clients arrive about as fast as mfsmaster can accept them. */
     private static final long BATCH_INTERVAL_MILLIS = 200;
 
+    /** The number of connections that {@link #announceAgain} tickles. */
+    private static final int LATE_BATCH = 64;
+
     private static final long RELEASE_POLL_MILLIS = 10;
 
     /**
@@ -64,6 +70,9 @@ final class Announcer {
      * (nf_conntrack_proto.c, nf_ct_tcp_fixup). If that is a tickle, the firewall can drop all real segments as invalid.
      */
     private volatile Set<ClientConnection> live = Set.of();
+
+    private volatile boolean announcing;
+    private final AtomicLong lateRounds = new AtomicLong();
 
     Announcer(List<VirtualIpConfig> configs, int clientPort, KnownConnections knownConnections) {
         this.configs = configs;
@@ -92,6 +101,7 @@ final class Announcer {
                 .toList();
         tickled = connections;
         live = established;
+        announcing = true;
         List<ClientConnection> first = connections.stream().limit(BATCH).toList();
         announceOnce(first);
         LOG.log(
@@ -103,6 +113,44 @@ final class Announcer {
         if (connections.size() > BATCH) {
             Workers.start("tickle", () -> tickleOnce(connections.subList(BATCH, connections.size()), cancelled));
         }
+    }
+
+    /** Returns whether this host has announced the virtual IP, has not stopped since, and still has the address. */
+    boolean isAnnouncing() throws IOException {
+        return announcing && isAssignedLocally();
+    }
+
+    /** Implements {@link VirtualIp#announceAgain}. */
+    void announceAgain(Set<ClientConnection> established) throws IOException {
+        List<ClientConnection> batch = lateBatch(tickled, established, lateRounds.getAndIncrement());
+        if (isAnnouncing()) { // The address may have moved while the caller listed the connections.
+            announceToNeighbours(batch);
+            tickle(batch);
+        }
+    }
+
+    /**
+     * Selects the previous connections to tickle in one round. A peer reconnects from another source port, so a host
+     * counts as reconnected once it has as many connections to a port of mfsmaster as before.
+     */
+    static List<ClientConnection> lateBatch(
+            List<ClientConnection> previous, Set<ClientConnection> established, long round) {
+        Map<InetSocketAddress, Integer> missing = new HashMap<>();
+        previous.forEach(connection -> missing.merge(hostAndMasterPort(connection), 1, Integer::sum));
+        established.forEach(connection -> missing.merge(hostAndMasterPort(connection), -1, Integer::sum));
+        List<ClientConnection> absent = previous.stream()
+                .filter(connection -> !established.contains(connection))
+                .filter(connection -> missing.getOrDefault(hostAndMasterPort(connection), 0) > 0)
+                .toList();
+        int batches = Math.max(1, Math.ceilDiv(absent.size(), LATE_BATCH));
+        return absent.stream()
+                .skip((round % batches) * LATE_BATCH)
+                .limit(LATE_BATCH)
+                .toList();
+    }
+
+    private static InetSocketAddress hostAndMasterPort(ClientConnection connection) {
+        return new InetSocketAddress(connection.client().getAddress(), connection.port());
     }
 
     private List<ClientConnection> stale(List<ClientConnection> connections) {
@@ -134,6 +182,7 @@ final class Announcer {
      * @return a latch that the next call of this method or of {@link #announce} releases
      */
     CountDownLatch stop() {
+        announcing = false;
         tickled = List.of();
         return replaceTask();
     }

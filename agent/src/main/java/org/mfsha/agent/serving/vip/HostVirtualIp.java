@@ -8,14 +8,13 @@ import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -28,12 +27,12 @@ import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.Firewall;
+import org.mfsha.linux.net.FirewallProbe;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.linux.net.TcpTickle;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -45,11 +44,8 @@ final class HostVirtualIp implements VirtualIp {
     /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
     private static final int DISCARD_PORT = 9;
 
-    /** Stands for a client while none is known (RFC 5737). Its packets never leave this host. */
-    private static final InetAddress EXAMPLE_CLIENT = Inet4Address.ofLiteral("198.51.100.1");
-
-    /** A test of the proxy's path needs only a few addresses. */
-    private static final int MAX_TESTED_CLIENTS = 4;
+    /** The backlog that mfsmaster requests (matoclserv.c). The interposer makes that of the client port longer. */
+    private static final int OVERLOAD_BACKLOG = 100;
 
     private final List<VirtualIpConfig> configs;
     private final List<Inet4Address> addresses;
@@ -58,8 +54,8 @@ final class HostVirtualIp implements VirtualIp {
 
     private final MasterPorts ports;
     private final Firewall firewall;
-    private final TransparentProxy proxy;
-    private final KnownConnections knownConnections;
+    private final FirewallProbe firewallProbe;
+    private final ClientPort clientPort;
     private final Announcer announcer;
 
     @GuardedBy("this")
@@ -91,12 +87,11 @@ final class HostVirtualIp implements VirtualIp {
         this.addresses = configs.stream().map(VirtualIpConfig::address).toList();
         this.config = configs.getFirst();
         this.ports = ports;
-        var allPorts =
-                new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients(), ports.privateClients());
-        this.firewall = Firewall.open(addresses, allPorts);
-        closeProxy(new TransparentProxy(addresses, allPorts)); // A killed agent leaves its rules behind.
-        this.proxy = new TransparentProxy(addresses, allPorts);
-        this.knownConnections = knownConnections;
+        this.firewall = Firewall.open(
+                addresses, new Firewall.Ports(ports.metaloggers(), ports.chunkservers(), ports.clients()));
+        removeRouting(new FirewallProbe(config.address())); // A killed agent leaves its rules behind.
+        this.firewallProbe = new FirewallProbe(config.address());
+        this.clientPort = new ClientPort(addresses, ports.clients());
         this.announcer = new Announcer(configs, ports.clients(), knownConnections);
     }
 
@@ -145,7 +140,10 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public Optional<String> portsInUse() throws IOException {
-        Set<Integer> used = proxy.portsInUse();
+        Set<Integer> used = new TreeSet<>();
+        if (clientPort.isInUse()) {
+            used.add(ports.clients());
+        }
         used.addAll(TcpConnections.listening(Set.of(ports.metaloggers()))); // It may be bound to any address.
         used.addAll(TcpConnections.listening(Set.of(ports.chunkservers()), config.address()));
         return used.isEmpty()
@@ -161,9 +159,9 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public boolean isListening(long pid) throws IOException {
-        return !TcpConnections.listening(Set.of(ports.privateClients()), config.address())
+        return !TcpConnections.listening(Set.of(ports.clients()), config.address())
                         .isEmpty()
-                && Listeners.tcpPortsOf(pid).contains(ports.privateClients());
+                && Listeners.tcpPortsOf(pid).contains(ports.clients());
     }
 
     @Override
@@ -171,11 +169,26 @@ final class HostVirtualIp implements VirtualIp {
         announcer.announce(liveConnections());
     }
 
+    @Override
+    public void announceAgain() {
+        try {
+            if (announcer.isAnnouncing()) {
+                announcer.announceAgain(withoutOrphans(recentlyEstablished()));
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not announce the virtual IP again: {0}", e.getMessage());
+        }
+    }
+
+    private Set<ClientConnection> withoutOrphans(List<ClientConnection> connections) {
+        var live = new HashSet<>(connections);
+        orphaned.forEach(live::remove);
+        return live;
+    }
+
     private Set<ClientConnection> liveConnections() {
         try {
-            var live = new HashSet<>(scanConnections(ports.all()));
-            orphaned.forEach(live::remove);
-            return live;
+            return withoutOrphans(scanConnections(ports.all()));
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the connections to the virtual IP", e);
             return Set.of();
@@ -299,7 +312,7 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public synchronized void applyNonBlockingRules() throws IOException {
-        selection = RuleSelection.passive();
+        selection = RuleSelection.passive().withOtherAddressesRefused(mustRefuseOtherAddresses());
         firewall.apply(selection.rules());
     }
 
@@ -311,7 +324,12 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     private RuleSelection readyToServe() {
-        return RuleSelection.readyToServe(hasSeveral() && proxy.isReserved());
+        return RuleSelection.readyToServe(mustRefuseOtherAddresses());
+    }
+
+    /** Not before the takeover, because the leader tests a standby's client port at the standby's own address. */
+    private boolean mustRefuseOtherAddresses() {
+        return hasSeveral() && clientPort.isReserved();
     }
 
     @Override
@@ -366,55 +384,59 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
-    public TransparentProxy openProxy() throws IOException {
-        proxy.reserve();
+    public void reserveClientPort() throws IOException {
+        clientPort.reserve();
         if (hasSeveral()) {
             refuseOtherAddresses();
         }
-        proxy.listen(clientAddresses());
-        return proxy;
     }
 
-    /** Not before the takeover, because the leader tests a standby's client port at the standby's own address. */
     private synchronized void refuseOtherAddresses() throws IOException {
-        selection = selection.refusingOtherAddresses();
+        selection = selection.withOtherAddressesRefused(true);
         firewall.apply(selection.rules());
     }
 
     @Override
-    public void releaseClientPorts() throws IOException {
-        proxy.release();
-    }
-
-    @Override
-    public void rehearseProxy() throws IOException {
-        proxy.rehearse(clientAddresses());
-    }
-
-    private List<InetAddress> clientAddresses() {
-        List<InetAddress> clients = knownConnections.to(ports.clients()).stream()
-                .map(connection -> connection.client().getAddress())
-                .distinct()
-                .limit(MAX_TESTED_CLIENTS)
-                .toList();
-        return clients.isEmpty() ? List.of(EXAMPLE_CLIENT) : clients;
+    public void releaseClientPort() {
+        clientPort.release();
     }
 
     @Override
     public ServerSocket listenForTest(InetSocketAddress local) throws IOException {
-        return local.getPort() == ports.clients()
-                ? proxy.listenForTest(local.getAddress())
-                : new ServerSocket(local.getPort(), 0, local.getAddress());
+        try {
+            firewallProbe.prepare();
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "the firewall cannot be tested at the virtual IP: {0}", e.getMessage());
+        }
+        if (local.getPort() != ports.clients()) {
+            return new ServerSocket(local.getPort(), 0, local.getAddress());
+        }
+        ServerSocket listener = clientPort.listenForTest(local.getAddress());
+        try {
+            admitOtherAddresses(listener);
+            return listener;
+        } catch (IOException e) {
+            listener.close();
+            throw e;
+        }
+    }
+
+    /** While the test's listener is open, no mfsmaster listens on all addresses. A takeover closes it first. */
+    private synchronized void admitOtherAddresses(ServerSocket listener) throws IOException {
+        if (selection.refusesOtherAddresses() && !listener.isClosed()) {
+            selection = selection.withOtherAddressesRefused(false);
+            firewall.apply(selection.rules());
+        }
     }
 
     private static boolean isAgent(InetSocketAddress peer) {
-        return peer.getPort() == TransparentProxy.AGENT_PORT || peer.getPort() == TransparentProxy.QUERY_PORT;
+        return peer.getPort() == ClientConnection.QUERY_PORT;
     }
 
     @Override
     public boolean isFiltered(int port) {
         try {
-            return proxy.isFiltered(port);
+            return firewallProbe.isFiltered(port);
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not read the result of the firewall test: {0}", e.getMessage());
             return false;
@@ -431,22 +453,8 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public boolean isOverloaded() throws IOException {
-        return TcpConnections.isBacklogFull(clientEndpoint())
-                || TcpConnections.isBacklogFull(masterEndpoint()) // This is the private port during a recovery.
-                || TcpConnections.isBacklogFull(endpoint(ports.chunkservers()));
-    }
-
-    @Override
-    public InetSocketAddress masterEndpoint() throws IOException {
-        return proxy.masterEndpoint();
-    }
-
-    @Override
-    public Socket connectAs(Inet4Address source, Duration timeout) throws IOException {
-        if (NetworkInterface.getByInetAddress(config.address()) == null) {
-            throw new IOException("the virtual IP has already been removed from this host");
-        }
-        return proxy.connectAsAgent(source, timeout);
+        return TcpConnections.hasBacklog(clientEndpoint(), OVERLOAD_BACKLOG)
+                || TcpConnections.hasBacklog(endpoint(ports.chunkservers()), OVERLOAD_BACKLOG);
     }
 
     @Override
@@ -531,15 +539,16 @@ final class HostVirtualIp implements VirtualIp {
         if (!hosted.isEmpty()) {
             announcer.tickle(hosted); // Last chance: the rule that resets these connections is about to be deleted.
         }
+        removeRouting(firewallProbe); // First, so that no test creates the table again.
         firewall.close();
-        closeProxy(proxy);
+        clientPort.reserve();
     }
 
-    private static void closeProxy(TransparentProxy proxy) {
+    private static void removeRouting(FirewallProbe probe) {
         try {
-            proxy.close();
+            probe.close();
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "could not remove the rules of the recovery proxy: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "could not remove the routing rules for the virtual IP: {0}", e.getMessage());
         }
     }
 }

@@ -42,8 +42,8 @@ record RuleSelection(Stage stage, boolean blocked, boolean refusesOtherAddresses
         return new RuleSelection(stage, value, refusesOtherAddresses);
     }
 
-    RuleSelection refusingOtherAddresses() {
-        return new RuleSelection(stage, blocked, true);
+    RuleSelection withOtherAddressesRefused(boolean value) {
+        return new RuleSelection(stage, blocked, value);
     }
 
     Set<Rule> rules() {

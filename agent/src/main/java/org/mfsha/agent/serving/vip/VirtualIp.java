@@ -11,13 +11,12 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.Firewall;
+import org.mfsha.linux.net.FirewallProbe;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.linux.net.TransparentProxy;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterProbe;
-import org.mfsha.moosefs.wire.ReservationClient;
 
 /**
  * Announces the virtual IP after it has moved to this host, and manages the firewall rules for its traffic.
@@ -32,7 +31,7 @@ import org.mfsha.moosefs.wire.ReservationClient;
  * <p>The next leader cannot reach clients in this host's {@link HostedNetworks}, so this node tickles them itself when
  * it releases the virtual IP, and its firewall resets them.
  */
-public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
+public interface VirtualIp extends AutoCloseable {
     /** The number of clients that {@link #recentlyEstablished} lists in a second, on average. */
     int LISTED_PER_SECOND = 100;
 
@@ -70,7 +69,7 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Returns whether a program on any host accepts connections at {@link #clientEndpoint}. May take a second. */
     boolean acceptsClients();
 
-    /** Returns whether the given process listens on the private port; see {@link Listeners#tcpPortsOf}. */
+    /** Returns whether the given process listens on the client port; see {@link Listeners#tcpPortsOf}. */
     boolean isListening(long pid) throws IOException;
 
     /**
@@ -78,6 +77,14 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
      * is assigned to this host.
      */
     void announce();
+
+    /**
+     * Repeats the announcement once, for hosts that have missed it. Sends a gratuitous ARP, and unicast ARPs and
+     * tickles for a bounded number of the previous leader's connections whose peers have not reconnected. Successive
+     * calls take these connections in turn. Does nothing before {@link #announce}, after {@link #stopAnnouncing}, or
+     * while this host does not have the virtual IP. A failure is logged.
+     */
+    void announceAgain();
 
     /**
      * Stops the announcements and resets the hosted connections in the background. Called when this node is about to
@@ -138,21 +145,25 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     void restoreRules() throws IOException;
 
     /**
-     * Reserves the client ports for a takeover, and opens the listener of the recovery proxy. The caller must call
-     * {@link #releaseClientPorts} even if this method fails.
+     * Keeps the client port free for mfsmaster: ends the listener of {@link #listenForTest}, and prevents further ones.
+     * With several virtual IPs, mfsmaster listens on all addresses, so the firewall then refuses clients at the others.
+     * The caller must call {@link #releaseClientPort} even if this method fails.
      */
-    TransparentProxy openProxy() throws IOException;
+    void reserveClientPort() throws IOException;
 
-    /** Ends the reservation of {@link #openProxy}. */
-    void releaseClientPorts() throws IOException;
+    /**
+     * Ends the reservation. May be called at any time after mfsmaster has started to listen, or the takeover has
+     * failed. The other addresses stay refused until this node is prepared or tested as a standby again.
+     */
+    void releaseClientPort();
 
-    /** Runs {@link TransparentProxy#rehearse} with the addresses of the known clients. */
-    void rehearseProxy() throws IOException;
+    /** Discards all further messages from mfsmaster to its current clients; see {@link Firewall#mute}. */
+    void muteClients() throws IOException;
 
     /** Listens on one of mfsmaster's ports at another address, without disturbing a takeover. */
     ServerSocket listenForTest(InetSocketAddress local) throws IOException;
 
-    /** See {@link TransparentProxy#isFiltered}. Returns false if the result cannot be read. */
+    /** See {@link FirewallProbe#isFiltered}. Returns false if the result cannot be read. */
     boolean isFiltered(int port);
 
     /** Returns whether a client or chunkserver on another host has a working connection to an endpoint of mfsmaster. */
@@ -161,12 +172,9 @@ public interface VirtualIp extends ReservationClient.Access, AutoCloseable {
     /** Returns whether mfsmaster is too busy to accept further clients or chunkservers. */
     boolean isOverloaded() throws IOException;
 
-    /** Returns the address at which mfsmaster itself accepts clients. During a recovery, it has the private port. */
-    InetSocketAddress masterEndpoint() throws IOException;
-
-    /** Connects to this host's mfsmaster, bypassing the recovery proxy. */
+    /** Connects to this host's mfsmaster. */
     default MasterProbe probeMaster(Duration timeout) throws IOException {
-        return MasterProbe.connectLocally(masterEndpoint(), timeout);
+        return MasterProbe.connectLocally(clientEndpoint(), timeout);
     }
 
     /**

@@ -39,14 +39,6 @@ final class HostChecksTest {
             assertThat(finding.toMessage()).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0");
         }
 
-        @Test
-        void missingProxySupportIsOnlyWarningBecauseNodeCanStillTakeOver() {
-            Finding finding = onlyFinding(withFailingProbes(KernelFeature.TRANSPARENT_PROXY));
-
-            assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-            assertThat(finding.toMessage()).contains("CONFIG_NFT_CT");
-        }
-
         @ParameterizedTest
         @CsvSource({
             "NET_ADMIN, capability NET_ADMIN",
@@ -55,11 +47,7 @@ final class HostChecksTest {
         })
         void reportsOnlyRootCauseIfAllFirewallProbesFail(KernelFeature cause, String remedy) {
             Finding finding = onlyFinding(withFailingProbes(
-                    cause,
-                    KernelFeature.NF_TABLES,
-                    KernelFeature.NFT_REJECT,
-                    KernelFeature.FIREWALL_RULES,
-                    KernelFeature.TRANSPARENT_PROXY));
+                    cause, KernelFeature.NF_TABLES, KernelFeature.NFT_REJECT, KernelFeature.FIREWALL_RULES));
 
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
             assertThat(finding.toMessage()).contains("(first error)", remedy).doesNotContain("follow-up");

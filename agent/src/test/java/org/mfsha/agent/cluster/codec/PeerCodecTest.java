@@ -60,15 +60,17 @@ final class PeerCodecTest {
         }
     }
 
-    @Test
-    void healthReportSurvivesAnUnknownProblemId() throws IOException {
-        var unknown = new Degradation("m1", ProblemId.SLOW_DISK, "first");
+    /** Release 0.5.0 can report the second cause. */
+    @ParameterizedTest
+    @ValueSource(strings = {"LATER_NAME", "PROXY_PATH"})
+    void healthReportSurvivesAnUnknownProblemId(String cause) throws IOException {
+        var unknown = new Degradation("m1", ProblemId.COLD_START, "first");
         var known = new Degradation("m2", ProblemId.CLOCK_OFFSET, "second");
         byte[] sent = PeerCodec.encode(
                 new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end", Optional.empty()));
-        String newer = new String(sent, StandardCharsets.ISO_8859_1).replace("SLOW_DISK", "NEW_CAUSE");
+        String other = new String(sent, StandardCharsets.ISO_8859_1).replace("COLD_START", cause);
 
-        assertThat(PeerCodec.decode(newer.getBytes(StandardCharsets.ISO_8859_1)))
+        assertThat(PeerCodec.decode(other.getBytes(StandardCharsets.ISO_8859_1)))
                 .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end", Optional.empty()));
     }
 

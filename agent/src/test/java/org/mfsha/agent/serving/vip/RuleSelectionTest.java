@@ -20,7 +20,7 @@ final class RuleSelectionTest {
 
     @Test
     void blockingAndUnblockingKeepTheOtherRules() {
-        RuleSelection serving = RuleSelection.readyToServe(false).refusingOtherAddresses();
+        RuleSelection serving = RuleSelection.readyToServe(false).withOtherAddressesRefused(true);
 
         assertThat(serving.withBlocked(true).rules()).containsExactlyInAnyOrder(Rule.values());
         assertThat(serving.withBlocked(true).withBlocked(false)).isEqualTo(RuleSelection.readyToServe(true));

@@ -85,7 +85,8 @@ final class ChangeHistory {
             case SNAPSHOT -> {
                 List<Long> counts = entry.numericResults();
                 yield entry.number(0) != 0
-                        && (counts.size() <= ParsedEntry.SNAPSHOT_EXISTING_INDEX || counts.get(ParsedEntry.SNAPSHOT_EXISTING_INDEX) > 0);
+                        && (counts.size() <= ParsedEntry.SNAPSHOT_EXISTING_INDEX
+                                || counts.get(ParsedEntry.SNAPSHOT_EXISTING_INDEX) > 0);
             }
             default -> false;
         };

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.MooseConstants;
 
@@ -18,6 +20,29 @@ public final class InheritedState {
      * because timestamps have whole seconds.
      */
     public static final long MAX_WRITE_SECONDS = MooseConstants.MAX_WRITE_TIME.toSeconds() + 1;
+
+    /**
+     * A mount that has been disconnected for this long no longer has buffered writes. It fails a write when it cannot
+     * reach the master in {@code mfsioretries} attempts (mastercomm.c, fs_sendandreceive; writedata.c, 3.0.117 and
+     * 4.59.2). The default of 30 attempts takes 131 s, and this time is enough for 370 attempts.
+     */
+    public static final Duration ABANDONED_AFTER = Duration.ofHours(1);
+
+    /** The number of {@link #recentWrites} beyond which the oldest are dropped. */
+    public static final int MAX_RECENT_WRITES = 4_096;
+
+    /**
+     * All sessions, with or without open files.
+     *
+     * @param disconnected those that the previous master is known to have listed as disconnected
+     */
+    public record Roster(Set<Long> existing, Set<Long> disconnected) {
+        /** Copies the sets. */
+        public Roster {
+            existing = Set.copyOf(existing);
+            disconnected = Set.copyOf(disconnected);
+        }
+    }
 
     /**
      * A chunk that is still locked for a write in the new master.
@@ -79,6 +104,9 @@ public final class InheritedState {
         /** Returns whether the session may have the inode open. Runs in constant time. */
         boolean isOpen(long session, long inode);
 
+        /** Visits the inodes that the session is known to have open. By default, none is known. */
+        default void forEach(long session, LongConsumer action) {}
+
         /** Returns those of the given sessions that may have the inode open. */
         default Stream<Long> openers(long inode, Set<Long> among) {
             return among.stream().filter(session -> isOpen(session, inode));
@@ -97,6 +125,7 @@ public final class InheritedState {
     private final Set<Long> readOnlySessions;
     private final long newestSession;
     private final Map<Long, Long> absentAfter;
+    private final Roster roster;
     private final OpenFiles openFiles;
     private final Set<OpenFile> presumed;
     private final Map<Creation, Long> creations;
@@ -130,6 +159,7 @@ public final class InheritedState {
         this.recentWrites = List.copyOf(recentWrites);
         this.openFiles = openFiles;
         this.presumed = Set.of();
+        this.roster = new Roster(sessions, Set.of());
         this.creations = Map.copyOf(creations);
     }
 
@@ -138,7 +168,9 @@ public final class InheritedState {
             Set<Long> readOnly,
             long newestSession,
             Map<Long, Long> absentAfter,
-            Set<OpenFile> presumed) {
+            Set<OpenFile> presumed,
+            Roster roster) {
+        this.roster = roster;
         this.presumed = presumed;
         this.sleepingWrites = state.sleepingWrites;
         this.changes = state.changes;
@@ -163,12 +195,29 @@ public final class InheritedState {
      * @param absentAfter for each disconnected session, the timestamp after which it has caused no entry
      */
     public InheritedState withSessionDetails(Set<Long> readOnly, long newestSession, Map<Long, Long> absentAfter) {
-        return new InheritedState(this, readOnly, newestSession, absentAfter, presumed);
+        return new InheritedState(this, readOnly, newestSession, absentAfter, presumed, roster);
     }
 
     /** Returns a copy in which these open files count only as cached, and not as written; see {@link PresumedOpens}. */
     public InheritedState withPresumed(Set<OpenFile> files) {
-        return new InheritedState(this, readOnlySessions, newestSession, absentAfter, new HashSet<>(files));
+        return new InheritedState(this, readOnlySessions, newestSession, absentAfter, new HashSet<>(files), roster);
+    }
+
+    /** Returns a copy that also knows the sessions without open files, and those that were abandoned. */
+    public InheritedState withRoster(Roster all) {
+        return new InheritedState(this, readOnlySessions, newestSession, absentAfter, presumed, all);
+    }
+
+    /** Returns the sessions that existed at the takeover. */
+    public Roster roster() {
+        return roster;
+    }
+
+    /** Returns a new array with the unsigned inode numbers that the session is known to have open. */
+    public int[] openFilesOf(long session) {
+        IntStream.Builder inodes = IntStream.builder();
+        openFiles.forEach(session, inode -> inodes.add((int) inode));
+        return inodes.build().toArray();
     }
 
     /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */
@@ -194,11 +243,6 @@ public final class InheritedState {
     /** Returns those of the given files that the session may have cached. */
     public Stream<Long> cachedBy(long session, Set<Long> inodes) {
         return readers.contains(session) ? openFiles.filesOf(session, inodes) : Stream.empty();
-    }
-
-    /** Returns whether the session is one of {@link #readersOf} the file. */
-    public boolean mayCache(long session, long inode) {
-        return readers.contains(session) && openFiles.isOpen(session, inode);
     }
 
     /** Returns, by inode, for how long after the takeover a client may sleep before it retries a failed append. */

@@ -197,7 +197,22 @@ public final class OpenInodes implements InheritedState.OpenFiles {
         sessions.keySet().forEach(session -> forEach(session, action));
     }
 
-    /** Visits the inode of each file that a session has open. */
+    /** Returns a view for an incomplete table: any file may be open, but only the recorded ones can be listed. */
+    public InheritedState.OpenFiles withUnknownFiles() {
+        return new InheritedState.OpenFiles() {
+            @Override
+            public boolean isOpen(long session, long inode) {
+                return true;
+            }
+
+            @Override
+            public void forEach(long session, LongConsumer action) {
+                OpenInodes.this.forEach(session, action);
+            }
+        };
+    }
+
+    @Override
     public void forEach(long session, LongConsumer action) {
         for (int[] table : sessions.getOrDefault(session, Session.NONE).tables) {
             for (int slot = 0; table != null && slot < table.length; slot++) {

@@ -233,6 +233,14 @@ public final class SessionTracker implements Tracker {
         return times.size() < sessions.size() ? times : Map.of();
     }
 
+    /** Lists the tracked sessions. The argument is that of {@link #disconnectedSince}. */
+    public InheritedState.Roster roster(long lastEntrySeconds) {
+        Set<Long> disconnected = sessions.keySet().stream()
+                .filter(id -> disconnectedSince(id, lastEntrySeconds).isPresent())
+                .collect(Collectors.toSet());
+        return new InheritedState.Roster(sessions.keySet(), disconnected);
+    }
+
     /** Returns whether the session is known to have mounted this directory. */
     boolean isRoot(long session, long inode) {
         return rootOf(session) == inode;

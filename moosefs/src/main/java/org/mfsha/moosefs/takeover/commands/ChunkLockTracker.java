@@ -19,6 +19,7 @@ import org.mfsha.moosefs.files.ChangelogOperation.OnChunks;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
@@ -56,8 +57,6 @@ public final class ChunkLockTracker implements Tracker {
      * cache invalidation of an older write. One second is added because timestamps have whole seconds.
      */
     private static final long RECENT_SECONDS = MooseConstants.RECONNECT_TIMEOUT.toSeconds() + 1;
-
-    private static final int MAX_RECENT_WRITES = 4_096;
 
     /** Covers the default of MAX_CLOCK_OFFSET_SECONDS. */
     private static final long UNLOCK_RETENTION_SECONDS = 35;
@@ -262,7 +261,7 @@ public final class ChunkLockTracker implements Tracker {
 
     private void recordRecent(RecentWrite write, WriteEnd end) {
         ends.putLast(write, end);
-        if (ends.size() > MAX_RECENT_WRITES) {
+        if (ends.size() > InheritedState.MAX_RECENT_WRITES) {
             ends.pollFirstEntry();
         }
     }

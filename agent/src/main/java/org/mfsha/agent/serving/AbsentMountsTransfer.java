@@ -1,0 +1,94 @@
+package org.mfsha.agent.serving;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.election.Coordinator;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.AbsentMounts;
+
+/**
+ * Keeps a copy of the leader's {@link AbsentMounts} on each candidate, for the next takeover. A standby cannot derive
+ * them, because it may have started from a later checkpoint. A takeover never waits for this copy. Thread-safe.
+ */
+public final class AbsentMountsTransfer {
+    /** The name of the request on the wire. The reply is a byte that is 1 if it is final, and the encoded mounts. */
+    public static final String REQUEST = "absent-mounts";
+
+    /** The time between two calls of {@link #refresh}. */
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    private static final Logger LOG = System.getLogger(AbsentMountsTransfer.class.getName());
+
+    /** A copy is ignored if the leader has served for longer than this since. Its mounts may have returned. */
+    private static final Duration MAX_AGE = Duration.ofSeconds(5);
+
+    /** @param finalIn the epoch whose leader will never have an absent mount again, if there is one */
+    private record Copy(AbsentMounts mounts, long takenAt, OptionalLong finalIn) {}
+
+    private final Cluster cluster;
+    private final Supplier<Optional<ActiveMaster>> serving;
+    private volatile Copy copy = new Copy(AbsentMounts.NONE, 0, OptionalLong.empty());
+
+    /** @param serving supplies this node's master while it is the leader */
+    public AbsentMountsTransfer(Cluster cluster, Supplier<Optional<ActiveMaster>> serving) {
+        this.cluster = cluster;
+        this.serving = serving;
+    }
+
+    /** Replies to a standby's {@link #REQUEST}. The reply is empty unless this node is serving. */
+    public void handle(OutputStream response) throws IOException {
+        Optional<ActiveMaster> master = serving.get();
+        if (master.isPresent()) {
+            boolean recovered = !master.get().recovery().active();
+            AbsentMounts mounts = master.get().absentMounts();
+            response.write(recovered && mounts.mounts().isEmpty() ? 1 : 0);
+            response.write(mounts.encode());
+        }
+    }
+
+    /** Updates the copy. The leader keeps one too, because it may be its own successor. May block. */
+    public void refresh() {
+        long now = BootClock.nanos();
+        Optional<ActiveMaster> own = serving.get();
+        Coordinator.View view = cluster.view().get();
+        ClusterConfig nodes = cluster.members().cluster();
+        if (own.isPresent()) {
+            copy = new Copy(own.get().absentMounts(), now, OptionalLong.empty());
+        } else if (view.leader().isPresent()
+                && view.leading().isEmpty()
+                && nodes.self().kind().votes()
+                && !copy.finalIn.equals(OptionalLong.of(view.leaderEpoch()))
+                && !cluster.health().voters().hasOlderCandidate(nodes)) {
+            fetch(view.leader().get(), view.leaderEpoch(), now);
+        }
+    }
+
+    private void fetch(NodeId leader, long epoch, long now) {
+        try (InputStream reply = cluster.network().request(leader, REQUEST, new byte[0])) {
+            int isFinal = reply.read();
+            if (isFinal >= 0) {
+                AbsentMounts mounts = AbsentMounts.decode(reply.readNBytes(AbsentMounts.MAX_BYTES));
+                copy = new Copy(mounts, now, isFinal == 1 ? OptionalLong.of(epoch) : OptionalLong.empty());
+            }
+        } catch (IOException e) {
+            // Other checks report an agent that cannot be reached.
+            LOG.log(Level.DEBUG, "could not fetch the absent mounts from {0}: {1}", leader, e.getMessage());
+        }
+    }
+
+    /** Returns the previous leader's absent mounts, given an upper bound for the time since it last served. */
+    public AbsentMounts before(Duration outage) {
+        Copy last = copy;
+        return BootClock.nanos() - last.takenAt <= outage.plus(MAX_AGE).toNanos() ? last.mounts : AbsentMounts.NONE;
+    }
+}

@@ -1,0 +1,163 @@
+package org.mfsha.agent.serving.vip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.ConnectException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.moosefs.config.MasterPorts;
+
+/** Tests {@link HostVirtualIp} in a network namespace. */
+final class HostVirtualIpIT {
+    private static final InetSocketAddress OWN_ADDRESS = new InetSocketAddress("10.0.0.1", 9421);
+    private static final String LIST_ALL = "nft list ruleset; ip rule; ip -4 route show table all type local";
+
+    private final KnownConnections known = new KnownConnections();
+    private PrivateHost host;
+
+    @BeforeEach
+    void createHost() throws IOException {
+        host = new PrivateHost();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        host.close();
+    }
+
+    /** Both the agent's start and {@code mfsha leave} open the virtual IP. */
+    @Test
+    void openingRemovesWhatAKilledAgentWithATransparentProxyHasLeft() throws Exception {
+        host.run(() -> {
+            shell("ip rule add to 10.0.0.101 lookup 167772261 priority 1"); // Another file system.
+            String before = shell(LIST_ALL);
+            shell("""
+                    rule() { ip rule add "$@" ipproto tcp lookup 167772260 priority 1 protocol kernel; }
+                    ip route add local default dev lo table 167772260 proto kernel
+                    rule from 10.0.0.100 iif lo sport 19421
+                    rule to 10.0.0.100 iif lo dport 19421
+                    rule from 10.0.0.100 iif lo sport 9421 dport 511
+                    rule to 10.0.0.100 sport 510
+                    nft 'table inet mfsha-proxy-10.0.0.100 { chain untrack { type filter hook output priority -300;
+                        ip daddr 10.0.0.100 tcp dport 19421 notrack; }; }'
+                    """);
+
+            try (VirtualIp _ = open(host.virtualIp())) {
+                assertThat(shell(LIST_ALL)).doesNotContain("mfsha-proxy", "167772260");
+            }
+
+            assertThat(shell(LIST_ALL)).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void closingRemovesTheRulesOfTheFirewallTestPermanently() throws Exception {
+        host.run(() -> {
+            String before = shell(LIST_ALL);
+            VirtualIp virtualIp = open(host.virtualIp());
+            virtualIp.listenForTest(OWN_ADDRESS).close();
+            assertThat(shell("ip rule")).contains("sport 510");
+
+            virtualIp.close();
+
+            assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS)).isInstanceOf(BindException.class);
+            assertThat(shell(LIST_ALL)).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void reservationEndsATestOfTheClientPort() throws Exception {
+        host.run(() -> {
+            try (VirtualIp virtualIp = openTwo();
+                    ServerSocket test = virtualIp.listenForTest(OWN_ADDRESS)) {
+                assertThat(virtualIp.portsInUse()).isEmpty();
+
+                virtualIp.reserveClientPort();
+
+                assertThat(test.isClosed()).isTrue();
+                assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS)).isInstanceOf(BindException.class);
+            }
+        });
+    }
+
+    @Test
+    void otherAddressesAreRefusedForAsLongAsTheMasterListensOnThem() throws Exception {
+        host.run(() -> {
+            try (VirtualIp virtualIp = openTwo()) {
+                virtualIp.reserveClientPort();
+                virtualIp.prepareTakeover();
+                virtualIp.applyNonBlockingRules();
+                try (var _ = new ServerSocket(9421)) {
+                    virtualIp.releaseClientPort();
+                    virtualIp.suppressResetsTo(List.of());
+
+                    assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS))
+                            .isInstanceOf(BindException.class);
+                    assertThatThrownBy(HostVirtualIpIT::connect).isInstanceOf(ConnectException.class);
+                }
+                try (var _ = virtualIp.listenForTest(OWN_ADDRESS)) {
+                    connect();
+                }
+            }
+        });
+    }
+
+    /** The automatic repetitions do not disturb the count, because virtual threads run outside the namespace. */
+    @Test
+    void announcesAgainOnlyWhileItHasTheAddressAndIsAnnouncing() throws Exception {
+        known.replace(1, List.of(new ClientConnection(new InetSocketAddress("10.0.0.2", 700), 9421)), Duration.ZERO);
+        String address = " 10.0.0.100/32 dev " + host.virtualIp().interfaceName();
+        host.run(() -> {
+            shell("nft 'table ip count { chain out { type filter hook output priority 0; tcp dport 700 counter; }; }'");
+            shell("ip address add" + address);
+            try (VirtualIp virtualIp = open(host.virtualIp())) {
+                assertThat(ticklesAgain(virtualIp)).isFalse();
+                virtualIp.announce();
+                known.replace(2, List.of(), Duration.ZERO);
+                assertThat(ticklesAgain(virtualIp)).isTrue();
+                shell("ip address del" + address);
+                assertThat(ticklesAgain(virtualIp)).isFalse();
+                shell("ip address add" + address);
+                virtualIp.stopAnnouncing();
+                assertThat(ticklesAgain(virtualIp)).isFalse();
+            }
+        });
+    }
+
+    private static boolean ticklesAgain(VirtualIp virtualIp) throws IOException {
+        String before = shell("nft list table ip count");
+        virtualIp.announceAgain();
+        return !shell("nft list table ip count").equals(before);
+    }
+
+    private static void connect() throws IOException {
+        new Socket(OWN_ADDRESS.getAddress(), OWN_ADDRESS.getPort()).close();
+    }
+
+    private VirtualIp openTwo() throws IOException {
+        VirtualIpConfig first = host.virtualIp();
+        return open(first, new VirtualIpConfig(Inet4Address.ofLiteral("10.0.1.100"), 32, first.interfaceName()));
+    }
+
+    private VirtualIp open(VirtualIpConfig... configs) throws IOException {
+        return VirtualIp.open(List.of(configs), MasterPorts.DEFAULT, known);
+    }
+
+    private static String shell(String script) throws IOException {
+        return PrivateHost.execute("sh", "-ec", script);
+    }
+}
