@@ -174,6 +174,7 @@ final class EmulatedMount {
     private void register() {
         enter(State.REGISTERING, REGISTER_TIMEOUT, this::disconnect);
         site.awaitInput(channel.orElseThrow());
+        site.established();
         ByteBuffer request =
                 ByteBuffer.allocate(128).put(ReservationClient.REGISTER_MAGIC.getBytes(StandardCharsets.US_ASCII));
         if (session == 0) {

@@ -67,6 +67,7 @@ public final class EmulatedMounts implements AutoCloseable {
     private final List<EmulatedApplication> holders = new CopyOnWriteArrayList<>();
     private final Map<EmulatedMount, Long> reconnectedAt = new ConcurrentHashMap<>();
     private final AtomicInteger connected = new AtomicInteger();
+    private final AtomicInteger connections = new AtomicInteger();
     private final Random phases = new Random(0);
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean closed;
@@ -142,9 +143,15 @@ public final class EmulatedMounts implements AutoCloseable {
         await("the requests of the emulated mounts", TIMEOUT, () -> done.getCount() == 0);
     }
 
-    /** Starts a measurement for {@link #awaitReconnections}. */
+    /** Starts a measurement for {@link #awaitReconnections} and {@link #connections}. */
     public void forgetReconnections() {
         reconnectedAt.clear();
+        connections.set(0);
+    }
+
+    /** Returns the number of TCP connections that the mounts have established, even if no registration followed. */
+    public int connections() {
+        return connections.get();
     }
 
     /** Waits until every mount has reconnected once, and returns when the last did ({@link System#nanoTime}). */
@@ -216,6 +223,10 @@ public final class EmulatedMounts implements AutoCloseable {
 
     void awaitInput(SocketChannel channel) {
         channel.keyFor(selector).interestOps(SelectionKey.OP_READ);
+    }
+
+    void established() {
+        connections.incrementAndGet();
     }
 
     void connected(EmulatedMount mount) {

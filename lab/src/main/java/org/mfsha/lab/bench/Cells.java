@@ -53,6 +53,7 @@ final class Cells {
                     (runner, _) -> runner.protection(5 * MILLION)),
             retryErrors(ComparedClusters.MFSHA, 6),
             retryErrors(ComparedClusters.PLAIN, 2),
+            new Cell("late-mounts", "late", 2, 170, Map.of(), TrialRunner::lateMounts),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),
@@ -101,10 +102,11 @@ final class Cells {
             .toList();
 
     private static final List<Cell> LARGE = List.of(
-            large(2, true),
-            large(1_000, false),
-            large(3_000, true),
-            large(6_000, false),
+            large(2, 3, true),
+            large(50, 1, false),
+            large(1_000, 3, false),
+            large(3_000, 3, true),
+            large(6_000, 3, false),
             limit("mounts", new LargeSiteTrial(9_000)),
             limit("chunkservers", new LargeSiteTrial(Case.HOST_LOSS, 100, 50, 0, 200)),
             limit("open-files", new LargeSiteTrial(Case.HOST_LOSS, 500, 20_000, 0, 0)),
@@ -248,14 +250,15 @@ final class Cells {
                 (runner, trial) -> runner.site(false, kind, 1, trial));
     }
 
-    private static Cell large(int mounts, boolean measuresCpu) {
+    /** The CPU time needs a long warm-up, so at most the first trial measures it. */
+    private static Cell large(int mounts, int trials, boolean measuresCpu) {
         return new Cell(
                 "large-" + mounts + "-mounts",
                 "large",
-                3,
+                trials,
                 70 + mounts / 60,
                 Map.of("mounts", mounts),
-                (runner, run) -> runner.large(new LargeSiteTrial(mounts), run, measuresCpu));
+                (runner, run) -> runner.large(new LargeSiteTrial(mounts), run, measuresCpu && run == 1));
     }
 
     private static Cell limit(String dimension, LargeSiteTrial trial) {

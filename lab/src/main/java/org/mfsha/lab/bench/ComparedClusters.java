@@ -68,10 +68,14 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
         }
         values.put("round_trip_us", roundTrips);
         if (baseline.isPresent()) {
-            values.put(
-                    BASELINE, Commands.run("git", "-C", baseline.get().toString(), "rev-parse", "--short=12", "HEAD"));
+            values.put(BASELINE, commit(baseline.get()));
         }
         return Result.ok(values);
+    }
+
+    /** Returns the commit of a checkout, as the raw data names it. */
+    static String commit(Path checkout) throws IOException, InterruptedException {
+        return Commands.run("git", "-C", checkout.toString(), "rev-parse", "--short=12", "HEAD");
     }
 
     /** Waits until each cluster with agents has a synchronous standby, and returns since when it has had it. */
@@ -81,7 +85,7 @@ record ComparedClusters(Map<String, Lab> labs, Optional<Path> baseline) {
             Lab lab = cluster.getValue();
             if (!lab.spec().bare()) {
                 lab.awaitSynchronous(TIMEOUT);
-                RecoveryWait.awaitAgent(lab, TIMEOUT); // The handover closes the connections of a load.
+                RecoveryWait.awaitAgent(lab, TIMEOUT); // The proxy would slow a load down.
                 since.put(cluster.getKey(), lab.agent(leader(lab)).synchronousSinceMillis());
             }
         }

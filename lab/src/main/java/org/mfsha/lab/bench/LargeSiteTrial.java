@@ -84,6 +84,7 @@ record LargeSiteTrial(Trial.Case fault, int mounts, int holderFiles, int holderL
             jobs.stop(TIMEOUT)
                     .forEach((job, times) -> slowest.put(job, ConvergedTrial.longestGapMillis(times, faultAt)));
             result.put("slowest_ms", slowest);
+            result.put("connections", site.connections());
             result.put("incidents", lab.incidents());
         }
         return result;

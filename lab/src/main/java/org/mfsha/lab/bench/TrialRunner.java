@@ -97,14 +97,63 @@ public final class TrialRunner extends Experiment {
 
     Result large(LargeSiteTrial trial, int run, boolean measuresCpu)
             throws IOException, InterruptedException, TimeoutException {
-        Map<String, Object> results = new LinkedHashMap<>();
-        for (String system : List.of(ComparedClusters.PLAIN, ComparedClusters.MFSHA)) {
-            LabSpec spec = LargeSiteTrial.spec(nextCluster(), system.equals(ComparedClusters.PLAIN));
+        Map<String, Object> results = newResults();
+        for (String system : systems(run)) {
+            LabSpec spec = LargeSiteTrial.spec(clusterFor(system), system.equals(ComparedClusters.PLAIN));
             try (LabCleanup cluster = guard(Lab.up(spec), "large-" + trial.mounts() + "-" + system + "-" + run)) {
                 results.put(system, trial.run(cluster.lab(), run, measuresCpu));
             }
         }
         return Result.ok(results);
+    }
+
+    Result lateMounts(int run) throws IOException, InterruptedException, TimeoutException {
+        List<LabCleanup> clusters = new ArrayList<>();
+        try {
+            Map<String, Lab> labs = new LinkedHashMap<>();
+            for (String system : systems(run)) {
+                LabSpec spec = LateMountTrial.spec(clusterFor(system), system.equals(ComparedClusters.PLAIN));
+                clusters.add(guard(Lab.up(spec), "late-mounts-" + system + "-" + run));
+                labs.put(system, clusters.getLast().lab());
+            }
+            Map<String, Object> results = newResults();
+            results.putAll(LateMountTrial.run(labs));
+            return Result.ok(results);
+        } finally {
+            for (LabCleanup cluster : clusters) {
+                cluster.close();
+            }
+        }
+    }
+
+    /** Returns the names of the compared clusters. Every other trial reverses their order. */
+    private static List<String> systems(int run) {
+        List<String> systems = baseline().isPresent()
+                ? List.of(ComparedClusters.PLAIN, ComparedClusters.BASELINE, ComparedClusters.MFSHA)
+                : List.of(ComparedClusters.PLAIN, ComparedClusters.MFSHA);
+        return run % 2 == 0 ? systems.reversed() : systems;
+    }
+
+    private LabSpec clusterFor(String system) {
+        return system.equals(ComparedClusters.BASELINE)
+                ? nextCluster().withAgentProgram(baseline().orElseThrow().resolve("bin/mfsha"))
+                : nextCluster();
+    }
+
+    /** Returns a modifiable map that names the commit of the baseline, if there is one. */
+    private static Map<String, Object> newResults() throws IOException, InterruptedException {
+        Map<String, Object> results = new LinkedHashMap<>();
+        Optional<Path> baseline = baseline();
+        if (baseline.isPresent()) {
+            results.put("baseline_commit", ComparedClusters.commit(baseline.get()));
+        }
+        return results;
+    }
+
+    private static Optional<Path> baseline() {
+        return Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
+                .map(Path::of)
+                .map(Path::toAbsolutePath);
     }
 
     /** Runs only mfsha, at a size at which plain MooseFS may not recover. */
@@ -234,9 +283,7 @@ public final class TrialRunner extends Experiment {
      */
     ComparedClusters startCompared(String cell, int metaloggers, Network network)
             throws IOException, InterruptedException, TimeoutException {
-        Optional<Path> baseline = Optional.ofNullable(System.getenv("MFSHA_BASELINE"))
-                .map(Path::of)
-                .map(Path::toAbsolutePath);
+        Optional<Path> baseline = baseline();
         Map<String, LabSpec> specs = new LinkedHashMap<>();
         specs.put(ComparedClusters.MFSHA, nextCluster().withHosts(2, 1, 2, 1));
         specs.put(

@@ -127,7 +127,7 @@ public final class Chaos extends Experiment {
                         layout.candidates(),
                         external || plain ? 0 : layout.witnesses(),
                         layout.isSmall() ? 0 : chunkservers,
-                        2)
+                        Observer.CLIENTS)
                 .withMetaloggers(1)
                 .withFiles(files);
         print("Creating the hosts %s.", spec.hosts().stream().map(Host::name).collect(Collectors.joining(" ")));
@@ -168,6 +168,11 @@ public final class Chaos extends Experiment {
         Map<String, Object> totals = summary.toJson();
         print("Errors by errno: %s", totals.getOrDefault("errors_by_errno", "none"));
         print("Slowest operation of each job, in ms: %s", totals.getOrDefault("slowest_by_job_ms", "none"));
+        print(
+                "Of %s reads under a lock, %s were stale for a moment, and %s stayed stale.",
+                totals.getOrDefault("counter_reads", 0),
+                totals.getOrDefault("corrected_stale_reads", 0),
+                totals.getOrDefault("lasting_stale_reads", 0));
         int status;
         if (plain) {
             writeJson(output().resolve("summary.json"), totals);

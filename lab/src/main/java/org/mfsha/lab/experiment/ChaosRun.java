@@ -124,6 +124,9 @@ final class ChaosRun implements AutoCloseable {
             Optional<MovingService> service = departure.isPresent()
                     ? Optional.of(new MovingService(topology, departure.get(), number))
                     : Optional.empty();
+            Optional<RemoteJobs> remote = round.faults().getFirst().kind().cutsClient()
+                    ? Optional.of(observer.startRemoteJobs(number))
+                    : Optional.empty();
             List<InjectedFault> injected = new ArrayList<>();
             Set<String> killed = new HashSet<>();
             for (List<PlannedFault> faults : round.groups()) {
@@ -138,10 +141,16 @@ final class ChaosRun implements AutoCloseable {
                     Keepalived.start(lab);
                 }
             }
-            List<Anomaly> serviceLosses = service.isPresent() ? observer.move(service.get()) : List.of();
+            List<Anomaly> roundLosses = new ArrayList<>();
+            if (service.isPresent()) {
+                roundLosses.addAll(observer.move(service.get()));
+            }
+            if (remote.isPresent()) {
+                roundLosses.addAll(remote.get().stopAndVerify());
+            }
             Topology after = awaitSteadyState();
             Observation observation =
-                    observer.observe(injected, System.nanoTime(), topology, after.leader(), killed, serviceLosses);
+                    observer.observe(injected, System.nanoTime(), topology, after.leader(), killed, roundLosses);
             long keepalivedMillis = external
                     ? OutageBounds.KEEPALIVED_MILLIS
                             * observation.leaderHistory().takeovers().size()

@@ -18,6 +18,7 @@ import static org.mfsha.lab.experiment.FaultKind.Outage.TAKEOVER;
 import static org.mfsha.lab.experiment.FaultKind.Outage.TWO_TAKEOVERS;
 import static org.mfsha.lab.experiment.Topology.Role.CHUNKSERVER;
 import static org.mfsha.lab.experiment.Topology.Role.LEADER;
+import static org.mfsha.lab.experiment.Topology.Role.REMOTE_HOST;
 import static org.mfsha.lab.experiment.Topology.Role.STANDBY;
 import static org.mfsha.lab.experiment.Topology.Role.UNRELATED_HOST;
 import static org.mfsha.lab.experiment.Topology.Role.WITNESS;
@@ -101,6 +102,11 @@ enum FaultKind {
     HOST_LOST_WITH_SERVICE(LEADER, true, UNREPLICATED, TAKEOVER, 2000, 3000, Fault::powerLoss),
     HOST_LOST_AFTER_CLIENT_LEFT(LEADER, true, UNREPLICATED, TAKEOVER, 1000, 3000, Fault::powerLoss),
     SWITCHOVER_AFTER_CLIENT_DIED(LEADER, false, NOTHING, TAKEOVER, 500, 1500, _ -> Fault.switchover()),
+    /** This kind and the next three cut the {@link RemoteJobs} off for 5 to 60 s in all. */
+    CLIENT_CUT(REMOTE_HOST, false, NOTHING, NONE, 5000, 60_000, NetworkFaults::cut),
+    CLIENT_MISSES_HOST_LOSS(LEADER, true, UNREPLICATED, TAKEOVER, 3000, 43_000, duringCut(FaultKind::powerCycle)),
+    CLIENT_MISSES_CRASH(LEADER, false, NOTHING, TAKEOVER, 5000, 45_000, duringCut(kill(MFSMASTER))),
+    CLIENT_MISSES_SWITCHOVER(LEADER, false, NOTHING, TAKEOVER, 5000, 45_000, duringCut(_ -> Fault.switchover())),
     STANDBY_DISK_SLOW(STANDBY, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     WITNESS_DISK_SLOW(WITNESS, true, NOTHING, NONE, 2000, 5000, FaultKind::slowDisk),
     STANDBY_MASTER_KILLED(STANDBY, false, NOTHING, NONE, 500, 1500, kill(MFSMASTER)),
@@ -251,7 +257,15 @@ enum FaultKind {
         };
     }
 
-    /** Returns whether the fault is a crash or a restart of a plain mfsmaster, which replaces a switchover. */
+    /** Returns whether the fault cuts the {@link RemoteJobs} off. */
+    boolean cutsClient() {
+        return switch (this) {
+            case CLIENT_CUT, CLIENT_MISSES_HOST_LOSS, CLIENT_MISSES_CRASH, CLIENT_MISSES_SWITCHOVER -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the fault can be used with a plain mfsmaster, whose restart replaces a switchover. */
     boolean supportsPlainMooseFs() {
         return switch (this) {
             case MASTER_KILLED,
@@ -259,6 +273,9 @@ enum FaultKind {
                     HOST_REBOOTED,
                     STANDBY_REBOOTED,
                     SWITCHOVER,
+                    CLIENT_CUT,
+                    CLIENT_MISSES_HOST_LOSS,
+                    CLIENT_MISSES_SWITCHOVER,
                     SWITCHOVER_WITHOUT_CHUNKSERVERS,
                     SWITCHOVER_WITHOUT_ONE_CHUNKSERVER,
                     SWITCHOVER_WITHOUT_CLIENTS -> true;
@@ -337,6 +354,7 @@ enum FaultKind {
                                 || this == HOST_LOST_WHILE_DELETING
                                 || this == HOST_LOST_WITH_SERVICE
                                 || this == HOST_LOST_AFTER_CLIENT_LEFT
+                                || this == CLIENT_MISSES_HOST_LOSS
                                 || this == STANDBY_LOST
                                 || this == WITNESS_LOST
                                 || this == HOST_REBOOTED
@@ -371,6 +389,18 @@ enum FaultKind {
 
     private static FixedFaultFactory freeze(ProcessSelector... selectors) {
         return role -> Fault.freeze(role, selectors);
+    }
+
+    /** In one of three cases, the takeover comes only after the leader has closed the client's silent connections. */
+    private static RandomFaultFactory duringCut(FixedFaultFactory takeover) {
+        return (role, random) -> NetworkFaults.cut(REMOTE_HOST)
+                .and(Fault.delay(random.nextInt(3) == 0 ? random.nextLong(11_000, 15_000) : random.nextLong(2000)))
+                .and(takeover.create(role));
+    }
+
+    private static Fault powerCycle(Role role) {
+        Fault powerLoss = Fault.powerLoss(role);
+        return powerLoss.and(Fault.delay(2000)).and(Fault.step(role + " boots", powerLoss.revert()));
     }
 
     private static Fault slowDisk(Role role, SplittableRandom random) {

@@ -15,6 +15,7 @@ import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.CounterLoad.StaleRead;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -47,9 +48,16 @@ final class InvariantChecker {
      */
     private static final long RECONNECTION_NANOS = 9_000_000_000L;
 
+    private static final String INBOX_JOB = "inbox-" + Observer.NAME;
+
     /** The jobs on the clients that keep writing to their files. No lost mount can have locked these. */
     private static final Set<String> WRITING_JOBS = Set.of(
-            "images-" + Observer.NAME, "idle-" + Observer.NAME, "appends-" + Observer.NAME, "data-" + Observer.NAME);
+            "images-" + Observer.NAME,
+            "idle-" + Observer.NAME,
+            "appends-" + Observer.NAME,
+            "data-" + Observer.NAME,
+            INBOX_JOB,
+            Observer.COUNTER_JOB);
 
     private InvariantChecker() {}
 
@@ -88,8 +96,8 @@ final class InvariantChecker {
     }
 
     /**
-     * Returns the lost operations, the damaged chunks, and the errors that no guarantee permits. These rules also apply
-     * to plain MooseFS.
+     * Returns the lost operations, damaged chunks, stale reads and errors that no guarantee permits. These rules also
+     * apply to plain MooseFS.
      */
     static List<Violation> dataViolations(Observation observation) {
         List<Violation> violations = checkGuarantees(
@@ -98,9 +106,13 @@ final class InvariantChecker {
                 observation.lockViolations(),
                 observation.jobs().failures().stream()
                         .filter(error -> !observation.refusals().contains(error) && !error.contains(MASTER_CHANGED))
+                        .filter(error -> !(hadTakeover(observation) && RemoteJobs.isOvertakenAppend(error)))
                         .toList(),
                 lost -> isPermittedLoss(lost, observation));
         observation.damagedChunks().forEach(chunk -> violations.add(new Violation(Rule.CHUNKS_ARE_INTACT, chunk)));
+        observation.counterReads().lasting().stream()
+                .filter(read -> !isPermitted(read, observation))
+                .forEach(read -> violations.add(new Violation(Rule.NO_STALE_READS, read.toString())));
         return violations;
     }
 
@@ -130,9 +142,9 @@ final class InvariantChecker {
         checkSingleMaster(observation, violations);
         observation.jobs().errors().stream()
                 .filter(error -> error.outcome() == Completion.Outcome.REPEATED)
-                .filter(error -> !mayLackReplyRecords(observation) && !mayBypassRecovery(error, observation))
+                .filter(error -> !mayLackReplyRecords(observation) && !mayBypassRecovery(error.nanos(), observation))
                 .forEach(error -> violations.add(new Violation(Rule.NO_FALSE_ERRORS, error.message())));
-        boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
+        boolean hadTakeover = hadTakeover(observation);
         long metadataMillis = OutageBounds.metadataMillis(observation.faults(), hadTakeover, replayMillis);
         long dataMillis = OutageBounds.dataMillis(observation.faults(), hadTakeover, replayMillis)
                 + (observation.missing().isEmpty() ? 0 : OutageBounds.LOST_WRITE_END_MILLIS);
@@ -150,12 +162,18 @@ final class InvariantChecker {
         checkSlowestOperation(observation.locks(), metadataMillis, violations);
         boolean hitsNodeWithChunkserver = observation.faults().stream()
                 .anyMatch(fault -> fault.hasChunkserver() && fault.planned().kind().role != Topology.Role.CHUNKSERVER);
+        long cutMillis = OutageBounds.cutMillis(observation.faults());
         observation.jobs().slowestMillis().forEach((job, millis) -> {
             String subject = "an operation of the job " + job + " took ";
             if (job.startsWith(Workload.UNRELATED + "client")) {
                 checkBound(subject, millis * 1_000_000, metadataMillis, violations);
             } else if (job.equals(Workload.UNRELATED + MovingService.NAME)) {
                 checkBound(subject, millis * 1_000_000, OutageBounds.UNRELATED_MILLIS, violations);
+            } else if (job.equals(Workload.UNRELATED + RemoteJobs.NAME)) {
+                checkBound(subject, millis * 1_000_000, cutMillis + metadataMillis, violations);
+            } else if (cutMillis > 0 && (job.equals(Observer.COUNTER_JOB) || job.endsWith(RemoteJobs.NAME))) {
+                // The cut can lose the reply that grants a chunk lock.
+                checkBound(subject, millis * 1_000_000, dataMillis + OutageBounds.CHUNK_LOCK_MILLIS, violations);
             } else if (hasSharedLock && WRITING_JOBS.contains(job)) {
                 checkBound(
                         subject, millis * 1_000_000, dataMillis + InheritedState.MAX_WRITE_SECONDS * 1_000, violations);
@@ -165,7 +183,8 @@ final class InvariantChecker {
                 checkBound(subject, millis * 1_000_000, dataMillis + wakeUpMillis, violations);
             } else if (WRITING_JOBS.contains(job)
                     && observation.faults().stream().noneMatch(OutageBounds::mayOrphanChunkLock)) {
-                checkBound(subject, millis * 1_000_000, dataMillis + OutageBounds.MISSED_WAKE_UP_MILLIS, violations);
+                long wakeUpMillis = job.equals(INBOX_JOB) ? 0 : OutageBounds.MISSED_WAKE_UP_MILLIS;
+                checkBound(subject, millis * 1_000_000, dataMillis + wakeUpMillis, violations);
             }
         });
         return violations.stream().distinct().toList(); // A slow operation may also be the slowest of its load.
@@ -179,13 +198,28 @@ final class InvariantChecker {
                         .anyMatch(kind -> kind.cutsAllNodes() || kind == FaultKind.AGENTS_RESTARTED);
     }
 
-    /** Returns whether the mount may have resent its request to the mfsmaster that had executed it. */
-    private static boolean mayBypassRecovery(Completion error, Observation observation) {
-        boolean hadTakeover = !observation.leaderHistory().takeovers().isEmpty();
+    private static boolean hadTakeover(Observation observation) {
+        return !observation.leaderHistory().takeovers().isEmpty();
+    }
+
+    /**
+     * A mount misses invalidations if it reconnects without a takeover, as with plain MooseFS. A takeover that may have
+     * lost entries may also have lost the lock or the write.
+     */
+    private static boolean isPermitted(StaleRead read, Observation observation) {
+        boolean stayedConnected =
+                OutageBounds.cutMillis(observation.faults()) > 0 && !read.host().equals(RemoteJobs.HOST);
+        return (!stayedConnected && mayBypassRecovery(read.cachedNanos(), observation))
+                || observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked());
+    }
+
+    /** Returns whether a mount that has waited for this time may have reconnected to the same mfsmaster. */
+    private static boolean mayBypassRecovery(long waitedNanos, Observation observation) {
+        boolean hadTakeover = hadTakeover(observation);
         return observation.faults().stream()
                 .map(fault -> fault.planned().kind().outage)
                 .anyMatch(outage -> outage == FaultKind.Outage.REFUSAL
-                        || (error.nanos() >= RECONNECTION_NANOS
+                        || (waitedNanos >= RECONNECTION_NANOS
                                 && (!hadTakeover || outage == FaultKind.Outage.PAUSE_AND_TAKEOVER)));
     }
 

@@ -8,6 +8,7 @@ import org.mfsha.lab.experiment.JobRecorder.Jobs;
 import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
 
@@ -22,6 +23,7 @@ import org.mfsha.lab.load.Workload;
  *     completed while the verification waited for them; otherwise empty
  * @param missing the acknowledged operations that were lost
  * @param lockViolations the locks that were granted to a client while another client held them
+ * @param counterReads the reads of the counters since the previous round
  * @param damagedChunks the chunks whose copies on the disks are missing or differ
  * @param jobs the errors and delays on all mounts since the previous round
  * @param refusals the messages of the errors that the takeover history names as refusals of possibly resent requests
@@ -35,6 +37,7 @@ record Observation(
         List<SlowOperation> slowDataOperations,
         List<Anomaly> missing,
         List<Anomaly> lockViolations,
+        CounterLoad.Reads counterReads,
         List<String> damagedChunks,
         Jobs jobs,
         List<String> refusals,
@@ -129,6 +132,11 @@ record Observation(
                 .with("errors", jobs.errors().size())
                 .with("errors_by_errno", jobs.errorsByErrno())
                 .with("refusals", refusals)
+                .with("counter_reads", counterReads.total())
+                .with("corrected_stale_reads", counterReads.corrected())
+                .with(
+                        "lasting_stale_reads",
+                        counterReads.lasting().stream().map(Object::toString).toList())
                 .with("damaged_chunks", damagedChunks)
                 .with("slowest_by_job_ms", jobs.slowestMillis())
                 .with("worst_operation_ms", jobs.slowestMillis(""))

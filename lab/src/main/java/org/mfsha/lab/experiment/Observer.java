@@ -32,6 +32,7 @@ import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.LockContentionLoad;
@@ -45,6 +46,11 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
  */
 final class Observer implements AutoCloseable {
     static final String NAME = "chaos";
+    static final String COUNTER_JOB = "counter-" + NAME;
+
+    /** The number of clients that the lab must have. */
+    static final int CLIENTS = 3;
+
     private static final int WARM_UP_OPERATIONS = 100;
     private static final int PROGRESS_OPERATIONS = 30;
     private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
@@ -62,6 +68,7 @@ final class Observer implements AutoCloseable {
     /** Throttles the workload. The machine has few CPUs, and a chaos run does not measure throughput. */
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(12);
 
+    private static final Duration MAX_COUNTER_PAUSE = Duration.ofSeconds(3);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
 
     private final Lab lab;
@@ -69,6 +76,7 @@ final class Observer implements AutoCloseable {
     private final SplitBrainMonitor monitor;
     private final Workload workload;
     private final LockContentionLoad locks;
+    private final CounterLoad counters;
     private final Map<String, LocalClient> localClients = new TreeMap<>();
     private final JobRecorder jobs = new JobRecorder();
     private final Consumer<Completion> recorders;
@@ -89,6 +97,14 @@ final class Observer implements AutoCloseable {
         recorders = history.andThen(jobs);
         workload = Workload.site(lab, NAME, seed, OPERATION_INTERVAL, recorders);
         locks = new LockContentionLoad(first, second, NAME, recorders);
+        // A waiting flock occupies a thread of its mount, so the counters share no mount with other jobs.
+        // With some builds of mfsmount, expired attributes would refresh the cache, and hide a missed invalidation.
+        Map<String, Path> counterMounts = new TreeMap<>();
+        for (Host client : lab.hosts(HostKind.CLIENT)) {
+            Lab.TemporaryMount mount = lab.mountTemporarily(client.name(), "-o", "mfsattrcacheto=600");
+            counterMounts.put(client.name(), mount.path());
+        }
+        counters = new CounterLoad(counterMounts, COUNTER_JOB, MAX_COUNTER_PAUSE, recorders);
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             localClients.put(host.name(), new LocalClient(lab, host.name(), seed, recorders));
         }
@@ -98,6 +114,11 @@ final class Observer implements AutoCloseable {
     /** See {@link Workload#overwriteIdleImages}. */
     void overwriteIdleImages() {
         workload.overwriteIdleImages();
+    }
+
+    /** Starts the jobs of a round that cuts a client off. */
+    RemoteJobs startRemoteJobs(int round) throws IOException, InterruptedException, TimeoutException {
+        return new RemoteJobs(lab, round, recorders);
     }
 
     /** Continues a service after its fault. Returns the lines that it has lost, for {@link #observe}. */
@@ -113,7 +134,7 @@ final class Observer implements AutoCloseable {
      * @param before the topology before the round
      * @param leader the current leader
      * @param killedHosts the hosts whose processes the faults have killed
-     * @param serviceLosses see {@link #move}
+     * @param roundLosses the losses of the jobs that ran only in this round
      */
     Observation observe(
             List<InjectedFault> faults,
@@ -121,13 +142,13 @@ final class Observer implements AutoCloseable {
             Topology before,
             String leader,
             Set<String> killedHosts,
-            List<Anomaly> serviceLosses)
+            List<Anomaly> roundLosses)
             throws IOException, InterruptedException, TimeoutException {
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, PROGRESS_TIMEOUT);
         long start = faults.getFirst().startNanos();
         long end = System.nanoTime();
         List<String> damagedChunks = workload.findDamagedChunks(NAME, REPAIR_TIMEOUT);
-        List<Anomaly> missing = new ArrayList<>(serviceLosses);
+        List<Anomaly> missing = new ArrayList<>(roundLosses);
         if (damagedChunks.isEmpty()) { // Otherwise the applications and the verification would hang on these chunks.
             missing.addAll(Await.within("verification", VERIFY_TIMEOUT, () -> workload.verify(HUNG_OPERATION_TIMEOUT)));
         }
@@ -136,6 +157,7 @@ final class Observer implements AutoCloseable {
         for (Map.Entry<String, LocalClient> client : localClients.entrySet()) {
             missing.addAll(client.getValue().verify(killedHosts.contains(client.getKey())));
         }
+        CounterLoad.Reads counterReads = counters.awaitReads(end, HUNG_OPERATION_TIMEOUT);
         killedHosts.forEach(jobs::discard);
         Jobs applications = jobs.take();
         List<String> refusals = refusals(applications, before, leader);
@@ -148,6 +170,7 @@ final class Observer implements AutoCloseable {
                 slowOperations,
                 missing,
                 locks.takeViolations(),
+                counterReads,
                 damagedChunks,
                 applications,
                 refusals,
@@ -155,6 +178,7 @@ final class Observer implements AutoCloseable {
                 takeObservedMasters());
         workload.discardBefore(end);
         locks.discardBefore(end);
+        counters.ledger().discardBefore(end);
         return observation;
     }
 
@@ -291,6 +315,7 @@ final class Observer implements AutoCloseable {
     public void close() throws IOException {
         localClients.values().forEach(LocalClient::close);
         locks.close();
+        counters.close();
         workload.close();
         monitor.close();
         history.close();

@@ -27,6 +27,9 @@ final class OutageBounds {
      */
     private static final long CLIENT_RECONNECT_MILLIS = 4000;
 
+    /** The longest sleep of a mount before it resends a request (mastercomm.c, fs_sendandreceive, 4.59.2). */
+    private static final long CLIENT_RETRY_MILLIS = 10_000;
+
     /**
      * Includes the detection time twice, because a leader that can send but not receive needs an additional one to be
      * detected.
@@ -186,6 +189,14 @@ final class OutageBounds {
                 .filter(fault -> Set.of(FaultKind.LINK_CUT, FaultKind.CABLE_PULLED)
                         .contains(fault.planned().kind()))
                 .mapToLong(OutageBounds::durationMillis)
+                .sum();
+    }
+
+    /** Returns how long the faults can delay a request of the {@link RemoteJobs}, or 0 if they cut no client off. */
+    static long cutMillis(List<InjectedFault> faults) {
+        return faults.stream()
+                .filter(fault -> fault.planned().kind().cutsClient())
+                .mapToLong(fault -> durationMillis(fault) + CLIENT_RECONNECT_MILLIS + CLIENT_RETRY_MILLIS)
                 .sum();
     }
 

@@ -38,6 +38,8 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
         /** The first dedicated chunkserver, or else the standby. */
         CHUNKSERVER,
         CLIENT,
+        /** The client that faults cut off; see {@link RemoteJobs}. */
+        REMOTE_HOST,
         /** A host on the same network that is not involved in failover. */
         UNRELATED_HOST
     }
@@ -151,6 +153,7 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
             case CHUNKSERVER ->
                 lab.hosts(HostKind.CHUNKSERVER).stream().findFirst().orElse(lab.host(standby));
             case CLIENT -> lab.hosts(HostKind.CLIENT).getFirst();
+            case REMOTE_HOST -> lab.host(RemoteJobs.HOST);
             case UNRELATED_HOST -> lab.hosts(HostKind.METALOGGER).getFirst();
         };
     }

@@ -38,6 +38,7 @@ import org.mfsha.lab.system.Commands;
  */
 final class AppendLoad extends Load {
     private static final Duration INTERVAL = Duration.ofMillis(20);
+    private static final Duration QUIET_DELAY = Duration.ofMillis(1500);
     /** More than the ten threads of a mount. */
     private static final int SERVICE_LOGS = 12;
 
@@ -89,6 +90,30 @@ final class AppendLoad extends Load {
             logs.add(new Log(directory + "/log" + i, i < 2 ? Style.OPEN_FSYNC : Style.OPEN, List.of(runner())));
         }
         startWriters(Duration.ZERO);
+    }
+
+    /**
+     * Creates the directory and the files of a mount that will be cut off, and starts the writers. They keep their
+     * files open. Half of the files have a second writer on the other mount.
+     *
+     * @param busy see {@link Workload#remote}
+     */
+    AppendLoad(
+            Path mount,
+            OperationRunner other,
+            String directory,
+            boolean busy,
+            LoadBarrier barrier,
+            Consumer<Completion> observer)
+            throws IOException {
+        super(mount, barrier, observer);
+        Files.createDirectory(runner().resolve(directory));
+        for (Style style : busy ? List.of(Style.OPEN, Style.OPEN_FSYNC) : List.of(Style.OPEN_FSYNC)) {
+            String name = directory + "/" + style.name().toLowerCase(Locale.ROOT);
+            logs.add(new Log(name + "-single", style, List.of(runner())));
+            logs.add(new Log(name + "-shared", style, List.of(runner(), other)));
+        }
+        startWriters(busy ? Duration.ZERO : QUIET_DELAY);
     }
 
     /** Continues the files of a stopped service through another mount. */

@@ -180,6 +180,30 @@ public final class Workload implements AutoCloseable {
         return moved;
     }
 
+    /**
+     * Starts appends and an unrelated job on a mount that will be cut off. Only {@link #verify} can check them.
+     *
+     * @param mounts that mount, and another one, which appends to half of the same files
+     * @param busy whether the mounts always have buffered data and chunk locks, instead of only now and then
+     * @param observer receives the operations of the first mount
+     * @param otherObserver receives those of the other mount
+     */
+    public static Workload remote(
+            Lab lab,
+            List<Path> mounts,
+            String name,
+            boolean busy,
+            Consumer<Completion> observer,
+            Consumer<Completion> otherObserver)
+            throws IOException {
+        Workload workload = new Workload(lab);
+        var other = new OperationRunner(mounts.getLast(), new Ledger(otherObserver));
+        workload.startUnrelated(mounts.getFirst(), name, observer);
+        workload.addAppends(
+                new AppendLoad(mounts.getFirst(), other, "appends-" + name, busy, workload.barrier, observer));
+        return workload;
+    }
+
     /** Starts only the append load, which needs a fraction of the CPU time of the standard workload. */
     public static Workload appendsOnly(Lab lab, String name) throws IOException, InterruptedException {
         Workload workload = new Workload(lab);

@@ -12,6 +12,7 @@
  * <p>A chaos run adds the other work of a site. {@code ImageLoad} changes files under rotating snapshots, and compares
  * both with their {@code ImageHistory}. {@code InboxLoad} passes names between mounts, {@code RetentionLoad} uses
  * storage classes and the trash, and {@code UnrelatedLoad} shows whether a whole mount is blocked.
+ * {@code CounterLoad} shows whether a mount reads old data from its cache under a lock.
  *
  * <p>Repeated operations: if the master fails after executing a request but before its reply arrives, mfsmount resends
  * the request to the next master (mfsclient/mastercomm.c, 3.0.117). A non-idempotent operation then reports EEXIST or

@@ -33,12 +33,16 @@ class ChaosLabTest {
     private static final int MAX_ROUNDS = 20;
 
     /**
-     * Excludes faults that only suit longer runs: after a refused connection or the death of a mount, a write may
+     * Excludes faults that only suit longer runs: after a refused connection or the absence of a mount, a write may
      * wait for two minutes ({@link OutageBounds}).
      */
     private static final Set<FaultKind> KINDS = EnumSet.complementOf(EnumSet.of(
             FaultKind.ADDRESS_STOLEN,
             FaultKind.MASTER_BUSY,
+            FaultKind.CLIENT_CUT,
+            FaultKind.CLIENT_MISSES_HOST_LOSS,
+            FaultKind.CLIENT_MISSES_CRASH,
+            FaultKind.CLIENT_MISSES_SWITCHOVER,
             FaultKind.HOST_LOST_WITH_SERVICE,
             FaultKind.SWITCHOVER_AFTER_CLIENT_DIED));
 
@@ -79,7 +83,9 @@ class ChaosLabTest {
         System.out.println(Chaos.reproductionCommand(seed, 1, Layout.DEDICATED, kinds, synchronous, ""));
         List<RoundResult> results = new ArrayList<>();
         try (Lab lab = Lab.up(
-                        LabSpec.named(TestLabs.uniqueName()).withMetaloggers(1),
+                        LabSpec.named(TestLabs.uniqueName())
+                                .withHosts(2, 1, 2, Observer.CLIENTS)
+                                .withMetaloggers(1),
                         created -> Chaos.prepare(created, seed, synchronous, false));
                 ChaosRun run = new ChaosRun(lab, output, seed, false)) {
             try {

@@ -21,6 +21,8 @@ import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.CounterLoad.Reads;
+import org.mfsha.lab.load.CounterLoad.StaleRead;
 import org.mfsha.lab.load.FileOperation;
 import org.mfsha.lab.load.LoadStats;
 
@@ -434,6 +436,58 @@ class InvariantCheckerTest {
         assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.NO_FALSE_ERRORS);
     }
 
+    @Test
+    void permitsAndCountsStaleReadsThatCorrectThemselves() {
+        scenario.takeovers = List.of(takeover(true));
+        scenario.counterReads = new Reads(100, 2, List.of());
+
+        assertThat(violations(FaultKind.HOST_LOST)).isEmpty();
+        RoundResult result = scenario.observe(FaultKind.HOST_LOST).result(List.of(), "", List.of());
+        assertThat(result.number("corrected_stale_reads")).isEqualTo(2);
+    }
+
+    @Test
+    void permitsLastingStaleReadOnlyIfItsMountReconnectedWithoutTakeover() {
+        scenario.takeovers = List.of(takeover(true));
+        scenario.counterReads = staleRead(RemoteJobs.HOST, 30);
+        assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).containsExactly(Rule.NO_STALE_READS);
+
+        scenario.takeovers = List.of();
+        assertThat(violations(FaultKind.CLIENT_CUT)).isEmpty();
+
+        scenario.counterReads = staleRead(RemoteJobs.HOST, 6);
+        assertThat(violations(FaultKind.CLIENT_CUT)).containsExactly(Rule.NO_STALE_READS);
+
+        scenario.counterReads = staleRead("client1", 30);
+        assertThat(violations(FaultKind.CLIENT_CUT)).containsExactly(Rule.NO_STALE_READS);
+    }
+
+    @Test
+    void permitsFailedAppendOnlyInSharedLogOfMountThatMissedATakeover() {
+        scenario.errors = List.of("open-single: Input/output error on client3", "open-shared: Input/output error");
+        assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).containsExactly(Rule.NO_ERRORS, Rule.NO_ERRORS);
+
+        scenario.errors = List.of("open-shared: Input/output error on client3");
+        assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).isEmpty();
+
+        scenario.takeovers = List.of();
+        assertThat(violations(FaultKind.CLIENT_CUT)).containsExactly(Rule.NO_ERRORS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"inbox-chaos", "unrelated-remote"})
+    void rejectsJobThatWaitsLongAfterAShortCut(String job) {
+        scenario.slowestMillis = Map.of(job, 10_000L);
+        assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).isEmpty();
+
+        scenario.slowestMillis = Map.of(job, 30_000L);
+        assertThat(violations(FaultKind.CLIENT_MISSES_CRASH)).containsExactly(Rule.OUTAGE_IS_BOUNDED);
+    }
+
+    private static Reads staleRead(String host, long cachedSeconds) {
+        return new Reads(1, 0, List.of(new StaleRead(host, "counter", 1, 2, cachedSeconds * SECOND)));
+    }
+
     private static Completion falseError(long seconds) {
         FileOperation mkdir = FileOperation.on(FileOperation.Kind.MKDIR, "d");
         return new Completion(mkdir, 0, seconds * SECOND, Completion.Outcome.REPEATED, "File exists");
@@ -482,6 +536,7 @@ class InvariantCheckerTest {
         private Map<String, Long> slowestMillis = Map.of();
         private List<Anomaly> missing = List.of();
         private List<Anomaly> lockViolations = List.of();
+        private Reads counterReads = new Reads(0, 0, List.of());
         private List<String> concurrentMasters = List.of();
         private String leader = "m2";
         private List<String> leaders = List.of("m1", "m2");
@@ -513,6 +568,7 @@ class InvariantCheckerTest {
                     slowOperations,
                     missing,
                     lockViolations,
+                    counterReads,
                     damagedChunks,
                     new Jobs(
                             Stream.concat(errors.stream().map(InvariantCheckerTest::failure), falseErrors.stream())
