@@ -293,6 +293,9 @@ final class ArchitectureTest {
                 // Waits for the wall clock to reach a full second.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
+                // Waits for mfsmaster's first timer, which has no visible effect, if mfsmaster cannot be reached.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.StandbyPromotion")
+                .and()
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
                 .and()

@@ -22,7 +22,7 @@ import org.mfsha.linux.SynchronousLibrary;
  * @param <T> the type of the object that stands for a descriptor
  */
 public final class Poller<T> implements AutoCloseable {
-    /** The most results of one {@link #await}. Must equal {@code MAX_READY} in {@code native/replication/borrower.c}. */
+    /** The most results of one {@link #await}. Equals {@code MAX_READY} in {@code native/replication/borrower.c}. */
     public static final int MAX_READY = 256;
 
     private static final NativeFunction CREATE = NativeFunction.bind("epoll_create1", INT, INT);

@@ -363,8 +363,8 @@ final class Messages {
     }
 
     /**
-     * Returns whether a request may acquire a file lock. FLOCK has the commands 1 to 4 for that. POSIX_LOCK has 1 and 2,
-     * unless the type that follows is 0, which unlocks.
+     * Returns whether a request may acquire a file lock. FLOCK has the commands 1 to 4 for that. POSIX_LOCK has
+     * 1 and 2, unless the type that follows is 0, which unlocks.
      */
     static boolean acquiresLock(Packet request) {
         return switch (request.type()) {

@@ -777,8 +777,9 @@ public final class RecoveryPolicy {
         boolean overtaken = isOvertakenMeanwhile(end, Messages.endedSlot(end.packet));
         Optional<Slot> held = locks.release(end.session(), chunkId);
         // The master grants the lock to a waiting request before it sends this reply, so another session may hold it.
-        held.or(() -> Optional.of(Messages.endedSlot(end.packet)).filter(_ -> handingOver))
-                .ifPresent(slot -> bufferedWrites.ended(end, slot, now));
+        if (held.isPresent() || handingOver) {
+            bufferedWrites.ended(end, held.orElse(Messages.endedSlot(end.packet)), now);
+        }
         if (Messages.status(reply) == Messages.OK) {
             sessions.endedAWrite(end.session());
             if (held.isEmpty()) {

@@ -179,7 +179,9 @@ final class UntrustedClientsTest {
         Mount mount = scenario.new Mount(WRITER);
         assertThat(scenario.policy.isHandedOver()).isTrue();
         mount.toMaster.clear();
-        mount.assertDelayed(ClientPackets.flock(1, 4));
+        mount.clientSends(ClientPackets.flock(1, 4));
+        assertThat(mount.toMaster).extracting(packet -> packet.type()).containsExactly(Messages.GETATTR);
+        mount.toMaster.clear();
 
         scenario.advance(600_000);
 

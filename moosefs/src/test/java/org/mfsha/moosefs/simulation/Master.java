@@ -155,12 +155,10 @@ final class Master {
                     .u8(Wire.OK)
                     .packet(Wire.REGISTER + 1));
         } else if (clients.contains(connection)) { // A request can be in flight when its connection is closed.
-            simulation
-                    .names
-                    .filter(_ -> Wire.id(packet) > 0)
-                    .ifPresentOrElse(
-                            names -> connection.reply(names.execute(this, connection, packet)),
-                            () -> execute(new Request(connection, packet)));
+            Optional<SharedNames> shared = Wire.id(packet) > 0 ? simulation.names : Optional.empty();
+            shared.ifPresentOrElse(
+                    names -> connection.reply(names.execute(this, connection, packet)),
+                    () -> execute(new Request(connection, packet)));
         }
     }
 

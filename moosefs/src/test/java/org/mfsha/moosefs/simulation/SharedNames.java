@@ -38,8 +38,8 @@ final class SharedNames {
         private final char creates;
 
         /**
-         * Whether a takeover during the call could not distinguish it from a new one. Another mount had undone this mount's
-         * last change of the name, or this mount had just returned late.
+         * Whether a takeover during the call could not distinguish it from a new one. Another mount had undone
+         * this mount's last change of the name, or this mount had just returned late.
          */
         private boolean ambiguous;
 

@@ -470,7 +470,7 @@ final class ProxyLoop {
                     .skip(knownRisks.size())
                     .forEach(file -> LOG.log(
                             Level.WARNING,
-                            "appends to inode {0} continued while session {1} was absent, so its older writes to that file fail",
+                            "appends to inode {0} continued while session {1} was absent, so its older writes fail",
                             String.valueOf(file.inode()),
                             String.valueOf(file.session())));
         }
