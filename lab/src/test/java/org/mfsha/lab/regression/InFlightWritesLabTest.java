@@ -99,7 +99,7 @@ class InFlightWritesLabTest extends TwoMountsTests {
                         .as("the statistics of the slow link")
                         .contains("(dropped 0,");
                 assertThat(holdsLock(inode))
-                        .as("a lock in the changelog with which the new leader started")
+                        .as("a lock in the changelog with which the new leader started: %s", changelog())
                         .isTrue();
                 pending = afterTheTakeover.start();
             } finally {

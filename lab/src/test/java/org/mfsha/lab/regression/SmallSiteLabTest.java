@@ -130,8 +130,12 @@ class SmallSiteLabTest {
                 lab.kill(host, chunkserver);
             }
             site.write("images", 2);
-            site.awaitRecovery();
+            // While it has the current copy, mfsmaster would delete an outdated one to make room for a new one.
             lab.kill("m1", chunkserver);
+            for (String host : List.of("m2", "m3")) {
+                lab.powerOn(host);
+            }
+            lab.awaitChunkserverDisks(2, Cluster.TIMEOUT);
 
             new ClientTools(lab.host("client1")).run("mfssetsclass", "-r", "2CP", lab.mount("client1") + "/images");
 
