@@ -195,7 +195,7 @@ final class ChunkRepair {
             case FILE -> {
                 // The reply counts the chunks with 0, 1, 2 and more valid copies.
                 diagnosis.unexplained = length >= 48 && Messages.u32(reply, 8) == 0 ? Messages.u32(reply, 4) : -1;
-                send(request, Step.CHUNK, query(request, Messages.CHECK, slot.inode(), slot.index()));
+                send(request, Step.CHUNK, Messages.chunkQuery(request.id, slot));
             }
             case CHUNK -> onChunk(request, diagnosis, reply, now);
             case OTHER_EMPTY_CHUNK -> {
@@ -254,7 +254,7 @@ final class ChunkRepair {
         long inode = request.slot.orElseThrow().inode();
         Slot next = diagnosis.unchecked.peek();
         if (next != null) {
-            send(request, Step.OTHER_EMPTY_CHUNK, query(request, Messages.CHECK, inode, next.index()));
+            send(request, Step.OTHER_EMPTY_CHUNK, Messages.chunkQuery(request.id, next));
             return;
         }
         boolean unwritten = diagnosis.allChunkservers

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -129,8 +130,6 @@ public final class Recovery implements AutoCloseable {
 
     private final VirtualIp virtualIp;
     private final Interposer interposer;
-    private final List<ClientConnection> awaitedChunkservers;
-    private final List<ClientConnection> formerClients;
     private final Registration.Expectation expectation;
     private final Pacing pacing;
     private final long outageStartNanos;
@@ -158,10 +157,8 @@ public final class Recovery implements AutoCloseable {
         this.formerPeers = formerPeers;
         this.chunkservers = chunkservers;
         this.pacing = pacing;
-        this.formerClients = formerPeers.clients();
-        this.awaitedChunkservers = formerPeers.awaitedChunkservers();
         this.expectation = new Registration.Expectation(
-                awaitedChunkservers.size(),
+                formerPeers.awaitedChunkservers().size(),
                 formerPeers.lostHost(),
                 Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS)),
                 Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS)));
@@ -180,7 +177,7 @@ public final class Recovery implements AutoCloseable {
         var recovery = new Recovery(virtualIp, interposer, formerPeers, cluster.chunkservers(), pacing, config);
         recovery.loans = recovery.startLending();
         if (recovery.isProxying()
-                && recovery.awaitedChunkservers.size()
+                && formerPeers.awaitedChunkservers().size()
                         < formerPeers.chunkservers().size()) {
             interposer.backdateStart(STARTUP_PERIOD);
         }
@@ -276,9 +273,9 @@ public final class Recovery implements AutoCloseable {
 
     /** Returns nothing at a large site, where the list may lack the newest mounts. */
     private List<InetAddress> formerAddresses() {
-        return formerClients.size() >= VirtualIp.LISTED_PER_SECOND
+        return formerPeers.clients().size() >= VirtualIp.LISTED_PER_SECOND
                 ? List.of()
-                : formerClients.stream()
+                : formerPeers.clients().stream()
                         .map(former -> former.client().getAddress())
                         .toList();
     }
@@ -378,9 +375,11 @@ public final class Recovery implements AutoCloseable {
         if (phase != Phase.HANDOVER && phase != Phase.COMPLETE) {
             return notCarriedOver;
         }
-        return proxyFailure.isPresent()
-                ? notCarriedOver.stream().filter(isConnected.negate()).collect(Collectors.toUnmodifiableSet())
-                : report().unknownReservations();
+        Set<Long> unknown = new HashSet<>(proxyFailure.isEmpty() ? report().unknownReservations() : Set.of());
+        if (failure().isPresent()) { // The proxy may have stopped following the absent mounts.
+            notCarriedOver.stream().filter(isConnected.negate()).forEach(unknown::add);
+        }
+        return unknown;
     }
 
     private void proxyFailed(Exception e) {
@@ -468,10 +467,10 @@ public final class Recovery implements AutoCloseable {
         Running current = running.orElseThrow();
         List<ClientConnection> awaited = new ArrayList<>();
         if (!current.monitor().progress().finished()) {
-            awaited.addAll(awaitedChunkservers);
+            awaited.addAll(formerPeers.awaitedChunkservers());
         }
         if (duration.isEmpty() && !report().handingOver()) {
-            awaited.addAll(formerClients);
+            awaited.addAll(formerPeers.clients());
         }
         // A peer that has reconnected has another port.
         return Stream.concat(
