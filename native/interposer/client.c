@@ -66,10 +66,6 @@ static void on_registration(struct client *client, uint64_t length) {
     client->phase = client->phase == UNREGISTERED ? REGISTERING : OPAQUE;
 }
 
-bool client_is_reconnection(const uint8_t request[MAX_REQUEST_BYTES]) {
-    return decode(request, 4) == CLTOMA_FUSE_REGISTER && request[REGISTER_CODE_OFFSET] == RECONNECT;
-}
-
 /* Returns whether the last bytes that mfsmaster has read were those of a registration. */
 bool client_awaits_registration(const struct client *client) {
     return client->received == 0 && decode(client->input, 4) == CLTOMA_FUSE_REGISTER;

@@ -54,7 +54,6 @@ static int64_t lags_until;
 EXPORTED int listen(int fd, int backlog) {
     if (active && missing_listeners > 0 && --missing_listeners == 0) {
         agent_set_client_listener(fd);
-        backlog = CLIENT_BACKLOG;
     }
     return (int) syscall(SYS_listen, (long) fd, (long) backlog);
 }
@@ -94,7 +93,7 @@ EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {
     if (listener >= 0 && listener == agent_awaited_listener()) {
         return agent_accept();
     }
-    int fd = admission_accept(listener, address.__sockaddr__, length);
+    int fd = (int) syscall(SYS_accept4, (long) listener, address, length, 0L);
     if (fd >= 0 && !connection_open(fd)) {
         system_close(fd); /* Its output could not be held. */
         errno = ECONNABORTED;

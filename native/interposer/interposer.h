@@ -6,7 +6,6 @@
  * hooks.c         the functions of the C library that are replaced
  * changelog.c     receives each entry that mfsmaster writes, and entry.c parses it
  * agent.c         communicates with the agent, receives the acknowledgements, and computes what may be released
- * admission.c     skips the new connections whose mounts have given up
  * connection.c    holds the output of one connection
  * client.c        pairs the replies to a client with their requests
  * dependencies.c  determines the entries for which the reply to a query waits
@@ -277,12 +276,7 @@ void changelog_flush(int64_t version);
 /* entry.c */
 bool entry_parse(const char *line, size_t length, struct entry *entry);
 
-/* admission.c. The kernel limits the backlog to net.core.somaxconn, which has this default since Linux 5.4. */
-#define CLIENT_BACKLOG 4096
-int admission_accept(int listener, struct sockaddr *address, socklen_t *length);
-
 /* client.c */
-bool client_is_reconnection(const uint8_t request[MAX_REQUEST_BYTES]);
 bool client_awaits_registration(const struct client *client);
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length);
 int64_t client_scan_output(struct client *client, const struct iovec *part);

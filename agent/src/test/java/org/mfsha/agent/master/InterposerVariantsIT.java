@@ -117,18 +117,6 @@ final class InterposerVariantsIT {
         assertNativeTestFails(name, build(text, replacement, "test/loans_test.c"));
     }
 
-    @ParameterizedTest(name = "{0}")
-    @CsvSource(delimiter = ';', textBlock = """
-            nothing is skipped; MAX_SKIPPED 256; MAX_SKIPPED 0
-            a fresh reconnection is skipped; info.tcpi_last_data_recv > MAX_QUEUE_MILLIS; true
-            a new session is skipped; && client_is_reconnection(request); && true
-            a partial request is skipped; MSG_DONTWAIT) == sizeof request; MSG_DONTWAIT) > 0
-            the last connection is skipped; !has_backlog(listener); false
-            """)
-    void nativeTestRevealsWrongAdmission(String name, String text, String replacement) throws Exception {
-        assertNativeTestFails(name, build(text, replacement, "test/admission_test.c"));
-    }
-
     private static void assertNativeTestFails(String name, Path test) {
         assertThatThrownBy(() -> PrivateHost.execute(test.toString()), "%s", name)
                 .hasMessageContaining("check failed");

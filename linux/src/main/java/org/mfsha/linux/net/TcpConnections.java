@@ -222,11 +222,10 @@ public final class TcpConnections {
         return found;
     }
 
-    /** Returns whether a listener's backlog is full, or has at least the given number of connections. */
-    public static boolean hasBacklog(InetSocketAddress local, int connections) throws IOException {
+    /** Returns whether a socket listens at a local address and is too far behind to accept further connections. */
+    public static boolean isBacklogFull(InetSocketAddress local) throws IOException {
         ByteBuffer found = findListener(local);
-        return isSuccess(found)
-                && found.getInt(QUEUE_OFFSET) >= Math.min(connections, found.getInt(QUEUE_OFFSET + Integer.BYTES));
+        return isSuccess(found) && found.getInt(QUEUE_OFFSET) >= found.getInt(QUEUE_OFFSET + Integer.BYTES);
     }
 
     private static ByteBuffer findListener(InetSocketAddress local) throws IOException {

@@ -44,9 +44,6 @@ final class HostVirtualIp implements VirtualIp {
     /** The discard port (RFC 863). Normally nothing listens on it, and a stray ACK would be harmless anyway. */
     private static final int DISCARD_PORT = 9;
 
-    /** The backlog that mfsmaster requests (matoclserv.c). The interposer makes that of the client port longer. */
-    private static final int OVERLOAD_BACKLOG = 100;
-
     private final List<VirtualIpConfig> configs;
     private final List<Inet4Address> addresses;
     /** The first virtual IP. */
@@ -453,8 +450,8 @@ final class HostVirtualIp implements VirtualIp {
 
     @Override
     public boolean isOverloaded() throws IOException {
-        return TcpConnections.hasBacklog(clientEndpoint(), OVERLOAD_BACKLOG)
-                || TcpConnections.hasBacklog(endpoint(ports.chunkservers()), OVERLOAD_BACKLOG);
+        return TcpConnections.isBacklogFull(clientEndpoint())
+                || TcpConnections.isBacklogFull(endpoint(ports.chunkservers()));
     }
 
     @Override
