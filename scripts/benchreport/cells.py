@@ -9,7 +9,7 @@ RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading",
+        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading", "late",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -23,7 +23,9 @@ PROGRAMS = {"extract": int, "read": int, "remove": int}
 READERS = {program + suffix: int for program in ("cat", "stat", "list") for suffix in ("", "_beside_writer")}
 CRASH = {"fault": {"process-kill", "host-loss"}, "job_errors": [list], "lock_errors": list, "no_holder": bool, "two_holders": bool}
 LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": list}
+READS = {"reads": int, "corrected": int, "lasting": int}
 RESULTS = {
+    "late": {"control": {str: READS}, "cuts": {str: [{**READS, "cut_seconds": int, "wait_ms": int}]}},
     "large": {"plain": LARGE, "mfsha": LARGE},
     "limit": LARGE,
     "delayed-overhead": {"loads": [LOAD]},

@@ -58,7 +58,7 @@ class Data:
 
     def baseline(self, name):
         """Returns the earlier commit that all trials of a cell were compared with, or None."""
-        commits = {result.get("baseline") for result in self.cell(name).results}
+        commits = {result.get("baseline_commit", result.get("baseline")) for result in self.cell(name).results}
         return commits.pop() if len(commits) == 1 else None
 
     def rounds(self, system, fault):

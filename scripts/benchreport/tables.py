@@ -113,13 +113,64 @@ def large(data):
     return table(headers, [large_row(cell) for cell in sorted(data.of_kind("large"), key=lambda cell: cell.parameters["mounts"])])
 
 
+def releases(data, name):
+    """Returns the labels of a cell's clusters with agents, by their names in the raw data."""
+    commit = data.baseline(name)
+    return {"mfsha": "mfsha", **({"baseline": f"commit {commit[:8]}"} if commit else {})}
+
+
+def recovery_tail(trials):
+    """Returns the median time from the return of the last mount until the end of the recovery."""
+    return seconds(middle(trial["direct_ms"] - trial["all_back_ms"] for trial in trials))
+
+
+def handover(data):
+    """Omits the cells whose trials are too old to have counted the connections."""
+    rows = []
+    for cell in sorted(data.of_kind("large"), key=lambda cell: cell.parameters["mounts"]):
+        for system, label in releases(data, cell.name).items():
+            trials, mounts = cell.values(system), cell.parameters["mounts"]
+            if all("connections" in trial for trial in trials):
+                rows.append([
+                    f"{mounts:,}", label, f"{median(trial['connections'] for trial in trials) / mounts:.2f}",
+                    seconds(median(max(trial["slowest_ms"].values()) for trial in trials)),
+                    seconds(median(trial["all_back_ms"] for trial in trials)), recovery_tail(trials),
+                ])
+    headers = ["mounts", "agents", "connections per mount", "real mount's wait", "all back", "rest of the recovery"]
+    return table(headers, rows)
+
+
+def stale_reads(samples):
+    return [f"{sum(sample[key] for sample in samples):,}" for key in ("reads", "corrected", "lasting")]
+
+
+def late_mounts(data):
+    cell, labels = data.cell("late-mounts"), releases(data, "late-mounts")
+    rows = [
+        [label, "no fault", *stale_reads([control[system] for control in cell.values("control")]), "-"]
+        for system, label in {"plain": "plain MooseFS", **labels}.items()
+    ]
+    for system, label in labels.items():
+        mounts = [mount for cuts in cell.values("cuts") for mount in cuts[system]]
+        for cut in sorted({mount["cut_seconds"] for mount in mounts}):
+            same = [mount for mount in mounts if mount["cut_seconds"] == cut]
+            waits = [mount["wait_ms"] for mount in same]
+            rows.append([label, f"{cut} s", *stale_reads(same), f"{seconds(median(waits))} ({seconds(max(waits))})"])
+    return table(["cluster", "cut", "reads", "stale for a moment", "still stale after 2 s", "wait, seconds"], rows)
+
+
 def limits(data):
     rows = []
     for cell in data.of_kind("limit"):
         sizes = (f"{cell.parameters[name]:,}" for name in ("mounts", "chunkservers", "open_files", "locks"))
         wait = middle(max(each.values()) for each in cell.values("slowest_ms"))
         rows.append([*sizes, seconds(wait), *(seconds(middle(cell.values(name))) for name in ("all_back_ms", "direct_ms"))])
-    return table(["mounts", "chunkservers", "open files", "locked chunks", "real mount's wait", "all mounts back", "end of the recovery"], rows)
+        rows[-1].append(recovery_tail(cell.results))
+    headers = [
+        "mounts", "chunkservers", "open files", "locked chunks", "real mount's wait", "all mounts back",
+        "end of the recovery", "of that, after the last mount's return",
+    ]
+    return table(headers, rows)
 
 
 def pacing(data):
@@ -301,6 +352,7 @@ SECTIONS = {
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
     "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
+    "handover": handover, "late mounts": late_mounts,
     "reading": lambda data: applications(data, "reading-1ms"),
     "reading with a distant standby": lambda data: applications(data, "reading-standby-10ms"),
 }

@@ -359,6 +359,32 @@ class ReportIT {
     }
 
     @Test
+    void lateMountsAreGroupedByTheDurationOfTheirCut() throws Exception {
+        Files.writeString(readme, "<!-- late mounts -->\n<!-- end -->\n");
+        String mount = "{'reads': 48, 'corrected': 1, 'lasting': 2, 'cut_seconds': %d, 'wait_ms': %d}";
+        List<String> mounts = List.of(mount.formatted(6, 1000), mount.formatted(30, 9000), mount.formatted(6, 3000));
+        String result = "{'control': {'plain': %1$s, 'mfsha': %1$s}, 'cuts': {'mfsha': %2$s}}"
+                .formatted("{'reads': 900, 'corrected': 9, 'lasting': 0}", mounts);
+        append("late-mounts", record("late-mounts", "late", result));
+
+        assertThat(report())
+                .contains("| plain MooseFS | no fault | 900 | 9 | 0 | - |", "| mfsha | 6 s | 96 | 2 | 4 | 2.0 (3.0) |");
+    }
+
+    @Test
+    void handoverIsComparedWithTheBaseline() throws Exception {
+        Files.writeString(readme, "<!-- handover -->\n<!-- end -->\n");
+        String system = "{'all_back_ms': 2000, 'direct_ms': %d, 'connections': %d, 'slowest_ms': {'job': 1000}, "
+                + "'incidents': []}";
+        String result = "{'baseline_commit': 'abcdef012345', 'plain': %1$s, 'mfsha': %1$s, 'baseline': %2$s}"
+                .formatted(system.formatted(5000, 2), system.formatted(9000, 4));
+        append("large", record("large", "large", result));
+
+        assertThat(report())
+                .contains("| 2 | mfsha | 1.00 | 1.0 | 2.0 | 3.0 |", "| 2 | commit abcdef01 | 2.00 | 1.0 | 2.0 | 7.0 |");
+    }
+
+    @Test
     void sizesAreShownOnceTheyAreMeasured() throws Exception {
         Files.writeString(readme, "<!-- resources -->\n<!-- end -->\n");
         append("overhead", overheadTrial());
