@@ -17,11 +17,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.MooseFs;
 import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
@@ -38,7 +40,7 @@ import org.mfsha.lab.system.Commands;
  * <p>That link must not drop packets. TCP's retransmission timeout would then exceed the time after which a mount gives
  * up on a silent chunkserver and unlocks the chunk: 2 s in 3.0.117, 5 s in 4.57.5 (CHUNKSERVER_ACTIVITY_TIMEOUT).
  */
-class InFlightWritesLabTest extends TwoMountsTests {
+class InFlightWritesLabTest extends LostReplyTests {
     private static final int BLOCK_BYTES = 65_536;
     private static final int UNITS_PER_BLOCK = BLOCK_BYTES / WriteHistory.UNIT_BYTES;
 
@@ -63,6 +65,11 @@ class InFlightWritesLabTest extends TwoMountsTests {
     void limitSendBuffersOfFirstClient() throws Exception {
         assertThat(cluster.on("client1", "sysctl", "-qw", "net.ipv4.tcp_wmem=4096 16384 16384"))
                 .isEqualTo(new Commands.Result(0, ""));
+    }
+
+    @AfterEach
+    void admitChunkservers() throws Exception {
+        removeFilters(standby);
     }
 
     /**
@@ -106,6 +113,7 @@ class InFlightWritesLabTest extends TwoMountsTests {
                 setRateOfFirstClient(FULL_RATE);
             }
             file.force(true);
+            removeFilters(standby);
             written.forEach(WriteHistory.Write::markAcknowledged);
             pending.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
@@ -180,10 +188,21 @@ class InFlightWritesLabTest extends TwoMountsTests {
         });
     }
 
-    /** A request that has to wait for a chunk crashes an mfsmaster whose timers have not run yet. */
+    /**
+     * A request that has to wait for a chunk crashes an mfsmaster whose timers have not run yet.
+     *
+     * <p>A chunkserver of MooseFS 3 writes nothing while it searches its table of 16 million slots for chunks to
+     * register (hddspacemgr.c, hdd_get_chunks_next_list_count; 3.0.117). On a busy machine, this outlasts the 2 s after
+     * which the mount gives up its lock. These chunkservers therefore register only before and after the stream.
+     */
     @Tag("moosefs")
     @Test
     void readerOfASnapshotDoesNotCrashTheNewMaster() throws Exception {
+        cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
+        RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.TIMEOUT);
+        if (MooseFs.selected().version().major() == 3) {
+            filter(standby, "input", "iif != lo tcp dport 9420 reject with tcp reset");
+        }
         List<FileChannel> copy = new ArrayList<>();
         Callable<?> openSnapshot = () -> {
             assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
