@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.DoctorReport;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.MasterFiles;
@@ -105,8 +105,8 @@ final class SupportBundleCommand extends AgentCommand {
      */
     private String doctor() {
         return DoctorReport.of(DoctorCommand.checks(agent.configFile())).findings().stream()
-                .map((Finding finding) ->
-                        finding.severity() + " [" + finding.id().label() + "] " + finding.summary())
+                .map((Problem finding) ->
+                        finding.severity() + " [" + finding.id().label() + "] " + finding.headline())
                 .collect(Collectors.joining("\n"));
     }
 

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.core.replica.ClockOffsets;
 
@@ -16,13 +16,12 @@ public final class ClockRules {
     private ClockRules() {}
 
     /** Returns a degradation if the node's clock should be corrected. */
-    public static Optional<Degradation> degradation(String node, ClockOffsets clocks) {
+    public static Optional<Problem> degradation(String node, ClockOffsets clocks) {
         return clocks.isWrong(TOLERANCE.toMillis())
-                ? Optional.of(new Degradation(
+                ? Optional.of(ProblemId.CLOCK_OFFSET.problem(
                         node,
-                        ProblemId.CLOCK_OFFSET,
                         describe(clocks, TOLERANCE) + ", and MooseFS's locks and trash expire by the "
-                                + "master's clock. Synchronize all nodes with NTP"))
+                                + "master's clock. Synchronize all nodes with NTP", ""))
                 : Optional.empty();
     }
 

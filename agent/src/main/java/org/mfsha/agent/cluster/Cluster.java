@@ -3,6 +3,7 @@ package org.mfsha.agent.cluster;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.config.Key;
 
 /**
@@ -19,6 +20,7 @@ import org.mfsha.agent.config.Key;
  * @param chunkservers the chunkservers of the leader's mfsmaster
  * @param deletions the deletions that may be running on chunkservers
  * @param stepDown decides whether this node gives up the leadership
+ * @param problems the problems that this agent detects
  * @param failed counted down after a fatal error; the process then exits
  */
 public record Cluster(
@@ -32,6 +34,7 @@ public record Cluster(
         KnownChunkservers chunkservers,
         DeletionProtocol deletions,
         StepDown stepDown,
+        ProblemRegistry problems,
         CountDownLatch failed) {
     /** Returns a client that submits commands to this node's core and waits for their effect. */
     public CoreClient core() {

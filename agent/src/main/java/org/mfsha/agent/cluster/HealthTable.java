@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.config.ClusterConfig;
@@ -76,11 +76,11 @@ public final class HealthTable {
     }
 
     /** Returns the degradations that the reachable nodes report for the given node. */
-    public List<Degradation> degradationsOf(String node) {
+    public List<Problem> degradationsOf(String node) {
         return current().values().stream()
                 .flatMap(report -> report.degradations().stream())
                 .filter(degradation ->
-                        degradation.node().equals(node) && degradation.cause().scope() == Scope.DEGRADATION)
+                        degradation.subject().equals(node) && degradation.id().scope() == Scope.DEGRADATION)
                 .toList();
     }
 
@@ -89,11 +89,11 @@ public final class HealthTable {
      * warning of mfsmaster is left out if the leader has one too. If the two nodes' files or accounts differ, another
      * degradation reports that.
      */
-    public List<Degradation> disadvantagesOf(String standby, String leader) {
+    public List<Problem> disadvantagesOf(String standby, String leader) {
         boolean leaderWarns =
-                degradationsOf(leader).stream().anyMatch(found -> found.cause() == ProblemId.CONFIG_WARNING);
+                degradationsOf(leader).stream().anyMatch(found -> found.id() == ProblemId.CONFIG_WARNING);
         return degradationsOf(standby).stream()
-                .filter(found -> found.cause() != ProblemId.CONFIG_WARNING || !leaderWarns)
+                .filter(found -> found.id() != ProblemId.CONFIG_WARNING || !leaderWarns)
                 .toList();
     }
 
@@ -106,7 +106,7 @@ public final class HealthTable {
             Received latest = reports.get(candidate.name());
             if (latest != null
                     && latest.report().degradations().stream()
-                            .anyMatch(found -> found.cause() == ProblemId.STANDBY_TRACKING_INCOMPLETE)) {
+                            .anyMatch(found -> found.id() == ProblemId.STANDBY_TRACKING_INCOMPLETE)) {
                 return false;
             }
         }

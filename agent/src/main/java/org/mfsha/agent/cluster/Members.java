@@ -35,8 +35,7 @@ import org.mfsha.core.NodeKind;
  */
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
-    private static final Problem REMOVED = new Problem(
-            ProblemId.NODE_REMOVED,
+    private static final Problem REMOVED = ProblemId.NODE_REMOVED.problem(
             "this node was removed from the cluster, or its addition did not finish: "
                     + "stop its agent (`systemctl disable --now mfsha`), or add it again"
                     + " (run `mfsha member add` on another node)");
@@ -181,8 +180,7 @@ public final class Members {
                 writeFailure = Optional.empty();
             } catch (IOException | ConfigException e) {
                 LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
-                writeFailure = Optional.of(new Problem(
-                        ProblemId.MEMBERSHIP_NOT_SAVED,
+                writeFailure = Optional.of(ProblemId.MEMBERSHIP_NOT_SAVED.problem(
                         file + " has an outdated membership and could not be updated (" + e.getMessage() + "): set "
                                 + configValues(current) + " in that file"));
             }

@@ -226,8 +226,7 @@ public final class Network implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add(new Problem(
-                    ProblemId.ADDRESSES_CHANGED,
+            problems.add(ProblemId.ADDRESSES_CHANGED.problem(
                     "this node's addresses changed to " + cluster.self()
                             + ", but its agent still listens on the old ones: run "
                             + "`mfsha step-down && systemctl restart mfsha`"));
@@ -238,8 +237,7 @@ public final class Network implements AutoCloseable {
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
-                problems.add(new Problem(
-                        ProblemId.LINK_FAILED,
+                problems.add(ProblemId.LINK_FAILED.problem(
                         name + " is unreachable at "
                                 + Addresses.format(link.remote().getAddress())
                                 + " but reachable through another network: check cables, "

@@ -11,7 +11,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.mfsha.agent.admin.http.WebServer;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
@@ -37,6 +36,7 @@ import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.ControlServer;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -144,6 +144,7 @@ public final class Agent implements AutoCloseable {
                 new KnownChunkservers(),
                 deletions,
                 new StepDown(members, network, peers, events, view),
+                new ProblemRegistry(config.cluster().self().name()),
                 failed);
 
         this.readiness = new ReadinessMonitor(
@@ -195,11 +196,12 @@ public final class Agent implements AutoCloseable {
                 failed::countDown);
 
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
-        this.status = new StatusCollector(cluster, node, pauses, recoveries, this::localProblems);
+        this.status = new StatusCollector(cluster, node, pauses, recoveries, cluster.problems()::list);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
         members.setListener(this::membersChanged);
+        registerProblemSources(cluster.problems());
     }
 
     /**
@@ -275,7 +277,7 @@ public final class Agent implements AutoCloseable {
                 "lost-host-reset",
                 Workers.Priority.INHERITED,
                 () -> new LostHostReset(config.master().ports().chunkservers()).run(cluster, connections));
-        readiness.share(this::localProblems);
+        readiness.share(cluster.problems()::list);
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();
         Workers.repeat(timer, TRIM_MILLIS, () -> Workers.runOptional(trimmer::collectIfNeeded));
@@ -332,24 +334,18 @@ public final class Agent implements AutoCloseable {
         return node.problems();
     }
 
-    private List<Problem> localProblems() {
-        return Stream.of(
-                        node.problems().stream(),
-                        cluster.network().problems().stream(),
-                        web.problems().stream(),
-                        dispatcher
-                                .voters()
-                                .problems(
-                                        cluster.members().cluster(),
-                                        cluster.view().get().voterState())
-                                .stream(),
-                        readiness.problems(),
-                        failures.problem().stream(),
-                        upgradeDetector.problem().stream(),
-                        cluster.members().problems().stream(),
-                        disk.problems())
-                .flatMap(problems -> problems)
-                .toList();
+    private void registerProblemSources(ProblemRegistry registry) {
+        registry.register(node::problems);
+        registry.register(cluster.network()::problems);
+        registry.register(cluster.members()::problems);
+        registry.register(web::problems);
+        registry.register(() -> dispatcher
+                .voters()
+                .problems(cluster.members().cluster(), cluster.view().get().voterState()));
+        registry.register(() -> readiness.problems().toList());
+        registry.register(() -> disk.problems().toList());
+        registry.registerSingle(failures::problem);
+        registry.registerSingle(upgradeDetector::problem);
     }
 
     /** Waits until a fatal error requires the agent to exit. */

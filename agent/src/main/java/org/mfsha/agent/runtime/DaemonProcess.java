@@ -6,11 +6,11 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.KernelCheck;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.cli.Daemon;
 import org.mfsha.agent.cli.ExitStatus;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -57,10 +57,10 @@ public final class DaemonProcess implements Daemon {
     /** Fails if the kernel of a candidate lacks a required feature, and logs the other findings about the host. */
     private static void checkHost(Config config) throws IOException {
         if (config.cluster().self().kind().hasReplica()) {
-            List<Finding> findings = new ArrayList<>(KernelCheck.ofThisHost().findings());
+            List<Problem> findings = new ArrayList<>(KernelCheck.ofThisHost().findings());
             String blockers = findings.stream()
                     .filter(finding -> finding.severity() == Severity.CRITICAL)
-                    .map(Finding::toMessage)
+                    .map(Problem::message)
                     .collect(Collectors.joining("\n"));
             if (!blockers.isEmpty()) {
                 throw new IOException(blockers);
@@ -68,7 +68,7 @@ public final class DaemonProcess implements Daemon {
             findings.addAll(MasterConfigCheck.of(
                             config.master(), config.cluster().self().masterAddress())
                     .findings());
-            findings.forEach(finding -> LOG.log(Level.WARNING, finding.toMessage()));
+            findings.forEach(finding -> LOG.log(Level.WARNING, finding.message()));
         }
     }
 

@@ -70,8 +70,7 @@ final class DiskMonitor {
         long now = System.nanoTime();
         OptionalLong since = writingSince;
         return since.isPresent() && now - since.getAsLong() > writeTimeout.toNanos()
-                ? Optional.of(new Problem(
-                        ProblemId.DISK_FAILED,
+                ? Optional.of(ProblemId.DISK_FAILED.problem(
                         "a write to this node's disk has been blocked for "
                                 + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
                                 + " s, so the node can neither vote nor take over: "
@@ -104,8 +103,7 @@ final class DiskMonitor {
             if (problem.isEmpty()) {
                 LOG.log(Level.ERROR, "could not write to DATA_PATH", e);
             }
-            problem = Optional.of(new Problem(
-                    ProblemId.DISK_FAILED,
+            problem = Optional.of(ProblemId.DISK_FAILED.problem(
                     "this node could not write to its disk (" + e.getMessage()
                             + "), so its agent will exit when it has to vote: make DATA_PATH writable"));
         } finally {
@@ -135,8 +133,7 @@ final class DiskMonitor {
     static Optional<Problem> lowDisk(Path dataPath, long freeBytes) {
         return freeBytes >= LOW_DISK_BYTES
                 ? Optional.empty()
-                : Optional.of(new Problem(
-                        ProblemId.DISK_SPACE_LOW,
+                : Optional.of(ProblemId.DISK_SPACE_LOW.problem(
                         "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
                                 + ": free some space, or this node will soon be unable to act as standby or leader"));
     }

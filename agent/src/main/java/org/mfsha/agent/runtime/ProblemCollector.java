@@ -12,12 +12,10 @@ import java.util.stream.Collectors;
 import org.mfsha.agent.admin.doctor.Check;
 import org.mfsha.agent.admin.doctor.ConfigurationCheck;
 import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.AppendOutcome;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
@@ -99,20 +97,19 @@ final class ProblemCollector {
         Config config = currentConfig.get();
         List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
-            problems.add(new Problem(
-                    ProblemId.ELECTION_SETTINGS_MISMATCH,
+            problems.add(ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
                     peer + " and this node ignore each other in elections because their "
                             + "CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings "
                             + "identical and restart that node's agent"));
         }
         warnings.get()
                 .forEach(warning ->
-                        problems.add(ConfigurationCheck.finding(warning).toProblem()));
+                        problems.add(ConfigurationCheck.finding(warning)));
         if (config.cluster().self().kind().hasReplica()) {
             Check masterConfig = MasterConfigCheck.of(
                     config.master(), config.cluster().self().masterAddress());
-            masterConfig.findings().forEach(finding -> problems.add(finding.toProblem()));
-            emergencySaves.get().findings().forEach(finding -> problems.add(finding.toProblem()));
+            masterConfig.findings().forEach(finding -> problems.add(finding));
+            emergencySaves.get().findings().forEach(finding -> problems.add(finding));
         }
         Optional<String> leader = StatusCollector.leader(nodes);
         for (NodeStatus node : nodes) {
@@ -124,7 +121,6 @@ final class ProblemCollector {
         }
         VersionsCheck.of(leader, nodes, Map.of())
                 .nextStep()
-                .map(Finding::toProblem)
                 .ifPresent(problems::add);
         rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
@@ -138,8 +134,7 @@ final class ProblemCollector {
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
                         && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .ifPresent(takeover -> problems.add(new Problem(
-                        ProblemId.CHANGES_LOST,
+                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
                         takeover.lostCount()
                                 + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
                                 + " lost in the takeover of epoch "
@@ -159,43 +154,38 @@ final class ProblemCollector {
     private static Problem describe(RejectedPeer peer, ClusterConfig cluster) {
         String source = Addresses.format(peer.source());
         if (peer.reason() != DropReason.UNDECRYPTABLE) {
-            return new Problem(
-                    ProblemId.NO_VOTER_STATE,
+            return ProblemId.NO_VOTER_STATE.problem(
                     "ignoring messages from " + source + " (" + peer.count()
                             + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
                             + " has lost its promises, or another agent uses the same node name. See "
                             + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         if (cluster.hasNodeAt(peer.source())) {
-            return new Problem(
-                    ProblemId.KEY_MISMATCH,
+            return ProblemId.KEY_MISMATCH.problem(
                     "could not decrypt messages from " + source + " (" + peer.count()
                             + " so far): copy the cluster's key file to that node");
         }
-        return new Problem(
-                ProblemId.KEY_MISMATCH,
+        return ProblemId.KEY_MISMATCH.problem(
                 source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
                         + " so far): restrict access to AGENT_PORT to the cluster nodes");
     }
 
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
         if (!node.reachable()) {
-            problems.add(new Problem(
-                    ProblemId.NODE_UNREACHABLE,
+            problems.add(ProblemId.NODE_UNREACHABLE.problem(
                     node.name() + " is not reachable: check that its agent is running (`systemctl status "
                             + "mfsha` on that node), that its network is up, and that AGENT_PORT is "
                             + "open in all firewalls"));
         }
         if (node.role() == Role.SUPERSEDED) {
-            problems.add(new Problem(
-                    ProblemId.NODE_SUPERSEDED,
+            problems.add(ProblemId.NODE_SUPERSEDED.problem(
                     node.name()
                             + " can no longer vote or serve, because a new cluster was forced without it:"
                             + " see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
-        for (Degradation degradation : node.degradations()) {
-            ProblemId id = degradation.cause().onNode(isLeader);
-            problems.add(id.problem(node.name() + " is degraded: " + degradation.message()));
+        for (Problem degradation : node.degradations()) {
+            ProblemId id = degradation.id().onNode(isLeader);
+            problems.add(id.problem(node.name() + " is degraded: " + degradation.text()));
         }
         if (node.reachable()) {
             node.notReadyReason()
@@ -204,8 +194,7 @@ final class ProblemCollector {
                     .ifPresent(problems::add);
         }
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
-            problems.add(new Problem(
-                    ProblemId.REPLICATION_LAG,
+            problems.add(ProblemId.REPLICATION_LAG.problem(
                     node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader"));
         }
     }

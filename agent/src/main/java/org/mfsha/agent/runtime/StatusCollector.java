@@ -20,7 +20,6 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
@@ -48,12 +47,10 @@ import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
 final class StatusCollector {
-    private static final Problem NOT_SYNCHRONOUS = new Problem(
-            ProblemId.NOT_SYNCHRONOUS,
+    private static final Problem NOT_SYNCHRONOUS = ProblemId.NOT_SYNCHRONOUS.problem(
             "synchronous replication is inactive because no standby is in sync: if the "
                     + "leader's host fails now, the most recent acknowledged changes will be lost");
-    private static final Problem CLIENTS_BLOCKED = new Problem(
-            ProblemId.CLIENTS_BLOCKED,
+    private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
             "clients are blocked because SYNCHRONOUS is strict and no standby is in sync: "
                     + "start a standby, or set SYNCHRONOUS = on and run `mfsha reload`");
     private static final Set<ProblemId> NETWORK_SYMPTOMS =
@@ -232,11 +229,11 @@ final class StatusCollector {
         all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
         health.current().forEach((node, report) -> {
             if (!report.termination().isEmpty()) {
-                all.add(new Problem(ProblemId.MASTER_TERMINATED, node + ": " + report.termination()));
+                all.add(ProblemId.MASTER_TERMINATED.problem(node + ": " + report.termination()));
             }
             report.degradations().stream()
                     .filter(found -> !isSelf(node) && isNews(node, found))
-                    .forEach(found -> all.add(found.cause().problem(found.message())));
+                    .forEach(found -> all.add(found.id().problem(found.text())));
         });
         all.addAll(localProblems.get());
         all.addAll(history.recentlyReverted());
@@ -267,9 +264,9 @@ final class StatusCollector {
             return List.of();
         }
         return health.degradationsOf(leader).stream()
-                .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
+                .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
                 .map(found ->
-                        found.cause().problem(found.message() + ", or run `mfsha resume` once its agent is reachable"))
+                        found.id().problem(found.text() + ", or run `mfsha resume` once its agent is reachable"))
                 .toList();
     }
 
@@ -278,11 +275,11 @@ final class StatusCollector {
     }
 
     /** Returns whether a peer's finding is one that this node does not list otherwise. */
-    private boolean isNews(String reporter, Degradation found) {
-        return found.cause() == ProblemId.NODE_UNREACHABLE
-                ? Stream.of(reporter, found.node())
+    private boolean isNews(String reporter, Problem found) {
+        return found.id() == ProblemId.NODE_UNREACHABLE
+                ? Stream.of(reporter, found.subject())
                         .allMatch(node -> isSelf(node) || peers.isSteadilyReachable(new NodeId(node)))
-                : found.cause().scope() == Scope.SHARED;
+                : found.id().scope() == Scope.SHARED;
     }
 
     private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {

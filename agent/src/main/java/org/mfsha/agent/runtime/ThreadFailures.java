@@ -33,8 +33,7 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
         Throwable failure = optional ? requireNonNull(thrown.getCause()) : thrown;
         boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
         try {
-            problem = Optional.of(new Problem(
-                    ProblemId.TASK_FAILED,
+            problem = Optional.of(ProblemId.TASK_FAILED.problem(
                     "internal error in thread " + thread.getName() + " ("
                             + failure.getClass().getSimpleName()
                             + "): report it with this agent's log, and restart the agent"));

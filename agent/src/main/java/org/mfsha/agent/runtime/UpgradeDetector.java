@@ -14,8 +14,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
  * and the operator has to be notified.
  */
 final class UpgradeDetector {
-    private static final Problem REPLACED = new Problem(
-            ProblemId.AGENT_OUTDATED,
+    private static final Problem REPLACED = ProblemId.AGENT_OUTDATED.problem(
             "the mfsha installation has changed, but this agent still runs the old "
                     + "version: restart it with `mfsha step-down && systemctl restart mfsha`");
 

@@ -12,10 +12,11 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.cli.manual.Page;
 import org.mfsha.agent.cluster.status.LostChangeList;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemJson;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -27,7 +28,7 @@ final class JsonReference {
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.*?)(?= @param |$)");
 
     private final List<Class<?>> records = new ArrayList<>(
-            List.of(Status.class, TakeoverRecord.class, LostChangeList.class, VerificationRun.class, Finding.class));
+            List.of(Status.class, TakeoverRecord.class, LostChangeList.class, VerificationRun.class));
 
     void describe(Page page) throws IOException {
         page.section("JSON output")
@@ -35,14 +36,15 @@ final class JsonReference {
                         + "a list of TakeoverRecord, `history --lost` a"
                         + " LostChangeList, `verify` a VerificationRun, and `member "
                         + "list` a list of Member. `doctor` prints `worst`"
-                        + " (a severity or `none`), `findings` (a list of Finding), "
+                        + " (a severity or `none`), `findings` (a list of Problem), "
                         + "`skipped` (the checks that had nothing to examine, with the reasons) and "
                         + "`passed` (the subjects of the other checks)."
                         + " An optional member is left out if it is empty. Times are in ISO 8601.");
         for (int index = 0; index < records.size(); index++) { // Describing a member can add a record.
-            Class<?> type = records.get(index);
+            Class<?> named = records.get(index);
+            Class<?> type = named == Problem.class ? ProblemJson.class : named;
             Map<String, String> texts = parameters(type);
-            page.subsection(type.getSimpleName());
+            page.subsection(named.getSimpleName());
             for (RecordComponent member : type.getRecordComponents()) {
                 page.item(member.getName(), name(member.getGenericType()) + texts.getOrDefault(member.getName(), ""));
             }

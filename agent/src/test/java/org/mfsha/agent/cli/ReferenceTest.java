@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.FindingExamples;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.admin.hooks.HookVariable;
@@ -67,13 +66,11 @@ final class ReferenceTest {
                     .filter(finding -> finding.severity() == severity)
                     .forEach(finding -> page.item(
                             finding.id().label(),
-                            new Finding(
-                                            finding.id(),
-                                            severity,
+                            finding.id().local(
                                             finding.summary(),
                                             finding.detail().lines().findFirst().orElse(""),
                                             finding.remedy())
-                                    .toMessage()));
+                                    .message()));
         }
         return """
                 # Reference

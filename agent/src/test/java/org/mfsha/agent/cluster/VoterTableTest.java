@@ -7,7 +7,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -59,7 +58,7 @@ final class VoterTableTest {
         health.voters().accept("m2", new VoterReport(true, false));
         assertThat(health.allCandidatesPresumeOpens(cluster)).isTrue();
 
-        var incomplete = new Degradation("m3", ProblemId.STANDBY_TRACKING_INCOMPLETE, "too many open files");
+        var incomplete = ProblemId.STANDBY_TRACKING_INCOMPLETE.problem("m3", "too many open files", "");
         health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(incomplete), "", Optional.empty()));
         assertThat(health.allCandidatesPresumeOpens(cluster)).isFalse();
     }

@@ -45,6 +45,7 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -417,6 +418,7 @@ final class CandidateFixture implements AutoCloseable {
                 new KnownChunkservers(),
                 new DeletionProtocol(new DeletionEnvironment(members, view, network), Duration.ofMillis(500), 0),
                 new StepDown(members, network, peers, events, view),
+                new ProblemRegistry(members.cluster().self().name()),
                 new CountDownLatch(1));
     }
 

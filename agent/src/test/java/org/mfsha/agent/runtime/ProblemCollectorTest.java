@@ -27,7 +27,6 @@ import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.crypto.KeyRing;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -94,7 +93,7 @@ final class ProblemCollectorTest {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
         assertThat(problems.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
-                .contains(new Problem(ProblemId.STANDBY_NOT_READY, "b is not a hot standby: loading metadata"));
+                .contains(ProblemId.STANDBY_NOT_READY.problem("b is not a hot standby: loading metadata"));
     }
 
     @Test
@@ -134,7 +133,7 @@ final class ProblemCollectorTest {
 
     @Test
     void listsEachDegradationOfANode() {
-        var slow = new Degradation("w", ProblemId.SLOW_DISK, "its disk is slow");
+        var slow = ProblemId.SLOW_DISK.problem("w", "its disk is slow", "");
         var witness = StatusExamples.node("w", NodeKind.WITNESS, Role.WITNESS, false, true, List.of(slow));
 
         assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
@@ -144,7 +143,7 @@ final class ProblemCollectorTest {
     @ParameterizedTest
     @CsvSource({"LEADER, VIRTUAL_IP_UNREACHABLE", "STANDBY, LEADER_REPLACED"})
     void unreachableVirtualIpIsAnOutageOnlyOnTheLeader(Role role, ProblemId expected) {
-        var unreachable = new Degradation("a", ProblemId.VIRTUAL_IP_UNREACHABLE, "");
+        var unreachable = ProblemId.VIRTUAL_IP_UNREACHABLE.problem("a", "", "");
         var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
         assertThat(problems.list(List.of(node), List.of(), Optional.empty()))

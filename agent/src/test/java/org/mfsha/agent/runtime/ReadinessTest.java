@@ -30,7 +30,6 @@ import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -78,7 +77,7 @@ final class ReadinessTest {
 
     private List<ProblemId> reported() {
         return monitor.report(Optional.of(sync), List.of(), "").degradations().stream()
-                .map(Degradation::cause)
+                .map(Problem::id)
                 .toList();
     }
 
@@ -195,7 +194,7 @@ final class ReadinessTest {
     void statusBlamesTheNetworkOnlyIfNothingElseExplainsTheSilence(ProblemId other, boolean blamed) {
         StatusCollector collector = collector();
         var found =
-                List.of(new Degradation("m1", other, ""), new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
+                List.of(other.problem("m1", "", ""), ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", ""));
 
         Await.asserted(
                 "the status",
@@ -230,7 +229,7 @@ final class ReadinessTest {
     @Test
     void statusListsTheProblemThatAPeerHasShared() {
         StatusCollector collector = collector();
-        var shared = new Degradation("m1", ProblemId.DISK_FAILED, "m1: cannot write");
+        var shared = ProblemId.DISK_FAILED.problem("m1", "m1: cannot write", "");
 
         Await.until(
                 "the problem",
@@ -277,7 +276,7 @@ final class ReadinessTest {
     void leaderReportsThatItCannotCheckThePathsOfTheClients() {
         node.virtualIp.canListConnections = false;
         node.cluster.view().set(Views.leading(LeaderStage.SERVING));
-        var found = List.of(new Degradation("m2", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
+        var found = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m2", "", ""));
         monitor.watch(new ClientPathMonitor(node.cluster, node.virtualIp));
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {

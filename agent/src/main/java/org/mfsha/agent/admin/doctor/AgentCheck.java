@@ -32,31 +32,28 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return status.map(AgentCheck::problems).orElseGet(() -> List.of(notResponding()));
     }
 
-    private Finding notResponding() {
+    private Problem notResponding() {
         return hasRunBefore
-                ? new Finding(
-                        ProblemId.AGENT_NOT_RESPONDING,
+                ? ProblemId.AGENT_NOT_RESPONDING.local(
                         "the agent on this node does not respond",
                         error,
                         "run `systemctl status mfsha`")
-                : new Finding(
-                        ProblemId.AGENT_NOT_STARTED,
+                : ProblemId.AGENT_NOT_STARTED.local(
                         "the agent has not run on this node yet",
                         "the clocks, keys and settings of the other nodes can "
                                 + "only be checked while the agents are running",
                         "fix all critical findings, then run `systemctl enable --now mfsha`");
     }
 
-    private static List<Finding> problems(Status status) {
-        List<Finding> findings = new ArrayList<>();
+    private static List<Problem> problems(Status status) {
+        List<Problem> findings = new ArrayList<>();
         status.noLeaderReason().ifPresent(reason -> {
             boolean beforeFirstLeader = status.epoch() == 0;
-            findings.add(new Finding(
-                    beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER,
+            findings.add((beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER).local(
                     beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
                     reason,
                     ""));
@@ -65,15 +62,12 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                 .filter(takeover -> takeover.reason().equals(TakeoverRecord.COLD_START))
                 .filter(takeover ->
                         takeover.startedAt().plus(COLD_START_REPORT_PERIOD).isAfter(Instant.now()))
-                .ifPresent(takeover -> findings.add(new Finding(
-                        ProblemId.COLD_START,
+                .ifPresent(takeover -> findings.add(ProblemId.COLD_START.local(
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
                         "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
                                 + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
                         "see " + Guide.TROUBLESHOOTING.section("After a power failure"))));
-        for (Problem problem : status.problems()) {
-            findings.add(new Finding(problem.id(), problem.message(), "", ""));
-        }
+        findings.addAll(status.problems());
         return findings;
     }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -67,10 +68,9 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return files.stream()
-                .map(file -> new Finding(
-                        ProblemId.BOOT_CONFIG,
+                .map(file -> ProblemId.BOOT_CONFIG.local(
                         file + " assigns the virtual IP " + virtualIp.getHostAddress() + " to this host at boot",
                         "after a reboot two hosts would have the virtual IP, and clients "
                                 + "could reach the wrong one until the agent removes it",

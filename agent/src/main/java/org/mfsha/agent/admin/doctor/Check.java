@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 
 /**
  * A diagnostic check of {@code mfsha doctor}. An implementation is a record of previously collected facts about one
@@ -11,5 +12,5 @@ public interface Check {
     String subject();
 
     /** Returns the problems that this check found, or an empty list if it passed. */
-    List<Finding> findings();
+    List<Problem> findings();
 }

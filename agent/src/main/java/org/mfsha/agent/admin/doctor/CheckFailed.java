@@ -1,12 +1,13 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /** Stands in for a check whose facts could not be collected, and reports the error as a warning. */
 record CheckFailed(String subject, String error) implements Check {
     @Override
-    public List<Finding> findings() {
-        return List.of(new Finding(ProblemId.CHECK_FAILED, "could not check " + subject, error, ""));
+    public List<Problem> findings() {
+        return List.of(ProblemId.CHECK_FAILED.local("could not check " + subject, error, ""));
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -36,11 +37,10 @@ record ChunkserverAccessCheck(ServingCheck serving, List<String> unreachable) im
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return unreachable.isEmpty()
                 ? List.of()
-                : List.of(new Finding(
-                        ProblemId.CHUNKSERVERS_UNREACHABLE,
+                : List.of(ProblemId.CHUNKSERVERS_UNREACHABLE.local(
                         "this host cannot connect to some chunkservers: " + String.join(", ", unreachable),
                         "after a takeover, this host cannot ask them about interrupted commands, so files can"
                                 + " lose chunks",

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -69,15 +70,14 @@ public record ChunkserverConfigCheck(
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         String reload = cfg.getFileName().toString().replace(".cfg", "") + " reload";
         // The default host name, mfsmaster, has a separate check.
         if (virtualIp.isPresent()
                 && !resolved.equals(virtualIp)
                 && !host.equals(NameResolutionCheck.DEFAULT_MASTER_HOST)) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_ERROR,
+            findings.add(ProblemId.CONFIG_ERROR.local(
                     cfg + " has MASTER_HOST = " + host + ", which does not resolve to the virtual IP "
                             + virtualIp.get().getHostAddress(),
                     "this service cannot find the leader",
@@ -87,8 +87,7 @@ public record ChunkserverConfigCheck(
         }
         String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
         if (!seconds.equals("1")) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_PROBLEM,
+            findings.add(ProblemId.CONFIG_PROBLEM.local(
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
@@ -97,16 +96,14 @@ public record ChunkserverConfigCheck(
                     "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
         }
         if (skipsFsync) {
-            findings.add(new Finding(
-                    ProblemId.CHUNKSERVER_FSYNC,
+            findings.add(ProblemId.CHUNKSERVER_FSYNC.local(
                     cfg + " does not enable " + FSYNC_KEY,
                     "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
                     "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + reload
                             + "`"));
         }
         if (!hasStableSourceAddress) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_ERROR,
+            findings.add(ProblemId.CONFIG_ERROR.local(
                     cfg + " does not set BIND_HOST",
                     "while this host is the leader, this service connects from the virtual "
                             + "IP, so the next leader sees it under a different address",

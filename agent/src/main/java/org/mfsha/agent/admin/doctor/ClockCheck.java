@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Guide;
 
@@ -37,12 +38,11 @@ public record ClockCheck(String source) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (!source.equals(STOPPABLE)) {
             return List.of();
         }
-        return List.of(new Finding(
-                ProblemId.PAUSABLE_CLOCK,
+        return List.of(ProblemId.PAUSABLE_CLOCK.local(
                 "the clock of this virtual machine does not advance while the hypervisor has paused it (" + STOPPABLE
                         + ")",
                 "if it is paused as the leader, it briefly answers clients after it resumes, even though"

@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -33,16 +34,14 @@ public record ConfigurationCheck(List<ConfigProblem> problems, String electionSu
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return problems.stream().map(ConfigurationCheck::finding).toList();
     }
 
     /** Returns the finding for an error or warning in {@code mfsha.cfg}. */
-    public static Finding finding(ConfigProblem problem) {
-        return new Finding(
-                problem.critical() ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_PROBLEM,
+    public static Problem finding(ConfigProblem problem) {
+        return (problem.critical() ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_PROBLEM).local(
                 problem.location() + ": " + problem.message(),
-                "",
                 problem.remedy());
     }
 }

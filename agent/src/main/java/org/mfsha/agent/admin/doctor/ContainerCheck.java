@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -48,10 +49,9 @@ record ContainerCheck(Optional<Path> quota) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
-        quota.ifPresent(file -> findings.add(new Finding(
-                ProblemId.RESOURCES_LOW,
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
+        quota.ifPresent(file -> findings.add(ProblemId.RESOURCES_LOW.local(
                 "this container has a CPU quota (" + file + ")",
                 "when the quota is used up, the agent and the guard stall, which can "
                         + "cause a takeover and delays the fencing of mfsmaster",

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Exports;
@@ -100,7 +101,7 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return hostAddresses.stream()
                 .filter(this::isAdmitted)
                 .limit(1)
@@ -108,11 +109,10 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
                 .toList();
     }
 
-    private Stream<Finding> refusedMounts(Inet4Address host) {
+    private Stream<Problem> refusedMounts(Inet4Address host) {
         return mounts.stream()
                 .filter(mount -> !isAdmitted(mount.address()))
-                .map(mount -> new Finding(
-                        ProblemId.NOT_EXPORTED,
+                .map(mount -> ProblemId.NOT_EXPORTED.local(
                         file + " admits this host (" + host.getHostAddress() + ") but not the mount in its container "
                                 + mount.address().getHostAddress(),
                         "while this node is the leader, the connection is not masqueraded and mfsmaster refuses it",

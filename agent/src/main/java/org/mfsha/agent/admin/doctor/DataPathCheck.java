@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -28,10 +29,9 @@ record DataPathCheck(Path dataPath, boolean worldAccessible) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return worldAccessible
-                ? List.of(new Finding(
-                        ProblemId.PATH_UNPROTECTED,
+                ? List.of(ProblemId.PATH_UNPROTECTED.local(
                         dataPath + " is accessible to all users of this host",
                         "they can read the names of all files stored in MooseFS",
                         "chmod o= " + dataPath))

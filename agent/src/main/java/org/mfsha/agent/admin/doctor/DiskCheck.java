@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 
@@ -31,22 +32,20 @@ public record DiskCheck(Path dataPath, long freeBytes, long metadataBytes, long 
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         String free = "only " + ByteSize.format(freeBytes) + " of disk space is free in " + dataPath;
         long needed = COPIES * metadataBytes + SPARE_BYTES;
         long growth = Math.max(0, archiveMaxBytes - archiveBytes);
         if (freeBytes < needed) {
-            findings.add(new Finding(
-                    ProblemId.HOST_TOO_SMALL,
+            findings.add(ProblemId.HOST_TOO_SMALL.local(
                     free,
                     "with " + ByteSize.format(metadataBytes)
                             + " of metadata, rebuilding or verifying a replica temporarily needs "
                             + ByteSize.format(needed),
                     "free up disk space, or move DATA_PATH to a larger disk"));
         } else if (freeBytes < needed + growth) {
-            findings.add(new Finding(
-                    ProblemId.RESOURCES_LOW,
+            findings.add(ProblemId.RESOURCES_LOW.local(
                     free,
                     "the archive can still grow by " + ByteSize.format(growth) + " before its oldest files are deleted",
                     "set ARCHIVE_MAX_SIZE = "

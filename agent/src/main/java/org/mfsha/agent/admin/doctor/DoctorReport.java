@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Severity;
 
@@ -20,7 +21,7 @@ import org.mfsha.agent.cluster.status.Severity;
  * @param passed the subjects for which no check had a finding
  * @param notChecked the subjects that could not be examined in the current state, each with the reason
  */
-public record DoctorReport(List<Finding> findings, List<String> passed, List<String> notChecked) {
+public record DoctorReport(List<Problem> findings, List<String> passed, List<String> notChecked) {
     private static final String MARGIN = " ".repeat(10);
     private static final int WIDTH = 100;
 
@@ -35,16 +36,16 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
      * report the same problem ID, only the doctor's finding is kept, because it has more detail.
      */
     public static DoctorReport of(List<Check> checks) {
-        List<Finding> own = checks.stream()
+        List<Problem> own = checks.stream()
                 .filter(check -> !(check instanceof AgentCheck))
                 .flatMap(check -> check.findings().stream())
                 .toList();
-        List<Finding> findings = new ArrayList<>();
+        List<Problem> findings = new ArrayList<>();
         Set<String> passed = new LinkedHashSet<>();
         Set<String> failed = new HashSet<>();
         List<String> notChecked = new ArrayList<>();
         for (Check check : checks) {
-            List<Finding> found = check.findings();
+            List<Problem> found = check.findings();
             if (check instanceof NotChecked(String subject, String reason)) {
                 notChecked.add(subject + " (" + reason + ")");
             } else {
@@ -52,7 +53,7 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
             }
             found.stream()
                     .filter(finding ->
-                            !(check instanceof AgentCheck && own.stream().anyMatch(finding::repeats)))
+                            !(check instanceof AgentCheck && own.stream().anyMatch(each -> repeats(finding, each))))
                     .forEach(findings::add);
         }
         findings.sort(Comparator.comparing(finding -> finding.id().impact()));
@@ -60,17 +61,26 @@ public record DoctorReport(List<Finding> findings, List<String> passed, List<Str
         return new DoctorReport(findings, List.copyOf(passed), notChecked);
     }
 
+    /** Returns whether a problem of the agent repeats a finding of the doctor. Some IDs cover several causes. */
+    private static boolean repeats(Problem ofAgent, Problem own) {
+        return switch (ofAgent.id()) {
+            case CHECK_FAILED, CONFIG_ERROR, CONFIG_PROBLEM, CONFIG_NOT_APPLIED ->
+                ofAgent.summary().startsWith(own.summary());
+            default -> ofAgent.id() == own.id();
+        };
+    }
+
     /** Returns the highest severity among the findings, or empty if there are no findings. */
     public Optional<Severity> worst() {
-        return findings.stream().map(Finding::severity).findFirst();
+        return findings.stream().map(Problem::severity).findFirst();
     }
 
     /** Formats the report for the terminal. */
     public String text() {
         StringBuilder text = new StringBuilder();
-        for (Finding finding : findings) {
+        for (Problem finding : findings) {
             text.append(String.format(Locale.ROOT, "%-9s ", finding.severity()));
-            appendWrapped(text, "[" + finding.id().label() + "] " + finding.summary());
+            appendWrapped(text, "[" + finding.id().label() + "] " + finding.headline());
             for (String line : finding.detail().lines().toList()) {
                 text.append(MARGIN);
                 appendWrapped(text, line);

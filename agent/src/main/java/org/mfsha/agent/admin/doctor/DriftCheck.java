@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
 
@@ -23,22 +24,21 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return List.of(SettingsFile.values()).stream()
                 .map(this::compare)
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    private Optional<Finding> compare(SettingsFile file) {
+    private Optional<Problem> compare(SettingsFile file) {
         List<String> expected = file.significantLines(reference.text(file).orElse(""));
         List<String> actual = file.significantLines(other.text(file).orElse(""));
         if (expected.equals(actual)) {
             return Optional.empty();
         }
         String remedyPrefix = reference.node().equals(localNode) ? "" : "on " + reference.node() + ": ";
-        return Optional.of(new Finding(
-                file == SettingsFile.EXPORTS ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_NOT_APPLIED,
+        return Optional.of((file == SettingsFile.EXPORTS ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_NOT_APPLIED).local(
                 file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
                 consequence(file) + "\n" + difference(expected, actual),
                 remedyPrefix + "mfsha apply"));

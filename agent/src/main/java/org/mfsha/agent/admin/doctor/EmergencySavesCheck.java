@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.EmergencySaves;
@@ -40,10 +41,9 @@ public record EmergencySavesCheck(List<Path> files) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return files.stream()
-                .map(file -> new Finding(
-                        ProblemId.EMERGENCY_METADATA,
+                .map(file -> ProblemId.EMERGENCY_METADATA.local(
                         "mfsmaster could not save its metadata to its data directory and instead wrote "
                                 + ByteSize.format(file.toFile().length()) + " to " + file,
                         "the disk was full, mfsmaster's user did not own the directory, or another user has created"

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.OutdatedInstallation;
@@ -51,10 +52,9 @@ public record ExistingMetadataCheck(
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (!permitted && masterRunning) {
-            return List.of(new Finding(
-                    ProblemId.UNMANAGED_MASTER,
+            return List.of(ProblemId.UNMANAGED_MASTER.local(
                     "an unmanaged mfsmaster is running on this node, which may not import it",
                     "only the node on which `mfsha init` was run can adopt a running "
                             + "mfsmaster, and this node does not vote while that process is running",
@@ -62,8 +62,7 @@ public record ExistingMetadataCheck(
                             + "system's current master; otherwise stop it"));
         }
         if (!permitted && hasSavedMetadata) {
-            return List.of(new Finding(
-                    ProblemId.UNMANAGED_MASTER,
+            return List.of(ProblemId.UNMANAGED_MASTER.local(
                     "MooseFS metadata exists in " + dataPath + " on this node, which may not import it",
                     "it is probably outdated; if it is the current metadata, run `mfsha init --import` instead",
                     "mv " + dataPath + " " + dataPath + ".aside && install -d -o mfs -g mfs " + dataPath));
@@ -71,8 +70,7 @@ public record ExistingMetadataCheck(
         if (masterRunning && !hasSavedMetadata && !supportsSaveRequest) {
             // mfsmaster saves its metadata on the hour (metadata.c, meta_dostoreall, 3.0.117).
             Instant hour = now.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
-            return List.of(new Finding(
-                    ProblemId.METADATA_NOT_SAVED,
+            return List.of(ProblemId.METADATA_NOT_SAVED.local(
                     "the unmanaged mfsmaster on this node has never saved its metadata",
                     "mfsha cannot replicate from it until the first save, which is due in "
                             + (Duration.between(now, hour).toMinutes() + 1) + " min, on the hour",

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
 
@@ -26,11 +27,10 @@ public record ExportsCheck(Path file, int entries) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return entries > 0
                 ? List.of()
-                : List.of(new Finding(
-                        ProblemId.CONFIG_ERROR,
+                : List.of(ProblemId.CONFIG_ERROR.local(
                         file + " is missing or empty",
                         "mfsmaster does not start without at least one export",
                         "copy the file from the host of the current master"));

@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 
@@ -13,13 +14,12 @@ record InterposerCheck(Optional<Failure> failure) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (failure.equals(Optional.of(Failure.NO_EXEC))) {
-            return List.of(new Finding(ProblemId.CONFIG_ERROR, Failure.NO_EXEC.cause(), "", Failure.NO_EXEC.remedy()));
+            return List.of(ProblemId.CONFIG_ERROR.local(Failure.NO_EXEC.cause(), Failure.NO_EXEC.remedy()));
         }
         return failure.stream()
-                .map(found -> new Finding(
-                        ProblemId.INTERPOSER_INACTIVE,
+                .map(found -> ProblemId.INTERPOSER_INACTIVE.local(
                         "mfsmaster will run without the interposer, so this node can lead only asynchronously",
                         found.cause(),
                         found.remedy()))

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.net.InterfaceAddresses;
 
@@ -26,11 +27,10 @@ public record KernelCheck(boolean nonlocalBind, Map<KernelFeature, String> missi
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         if (nonlocalBind) {
-            findings.add(new Finding(
-                    ProblemId.NONLOCAL_BIND,
+            findings.add(ProblemId.NONLOCAL_BIND.local(
                     "net.ipv4.ip_nonlocal_bind is 1 on this host",
                     "mfsmaster could listen on the virtual IP while this host does not hold it",
                     "run `sysctl -w net.ipv4.ip_nonlocal_bind=0`, and check "

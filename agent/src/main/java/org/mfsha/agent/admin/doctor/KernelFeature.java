@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.Capability;
@@ -77,54 +78,46 @@ public enum KernelFeature {
     }
 
     /** Describes the absence of this feature. */
-    Finding finding(String error) {
+    Problem finding(String error) {
         String cause = " (" + error + ")";
         return switch (this) {
             case NET_ADMIN ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "mfsha may not configure the network" + cause,
                         "this node cannot add the virtual IP or firewall rules",
                         "run mfsha as root; give a container the capability NET_ADMIN");
             case NET_RAW ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "mfsha may not send raw packets" + cause,
                         "this node cannot announce the virtual IP or make clients reconnect",
                         "run mfsha as root; give a container the capability NET_RAW");
             case PIDFD ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "could not open a process file descriptor" + cause,
                         "the guard cannot supervise mfsmaster",
                         "use Linux 5.3 or later, and allow pidfd_open and pidfd_send_signal in any seccomp profile");
             case SOCKET_DIAGNOSTICS ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "could not list the listening sockets" + cause,
                         "a takeover cannot check whether mfsmaster is listening",
                         "run `modprobe tcp_diag`, or use a kernel with CONFIG_INET_TCP_DIAG");
             case NFT_PROGRAM ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "could not run nft" + cause,
                         NO_FIREWALL,
                         "install the package nftables");
             case NF_TABLES ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "the kernel does not support nftables" + cause,
                         NO_FIREWALL,
                         "run `modprobe nf_tables`, or use a kernel with CONFIG_NF_TABLES_INET");
             case NFT_REJECT ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "nftables cannot reset TCP connections" + cause,
                         "the clients of an adopted mfsmaster would not reconnect",
                         "run `modprobe nft_reject_inet`, or use a kernel with CONFIG_NFT_REJECT_INET");
             case FIREWALL_RULES ->
-                new Finding(
-                        ProblemId.HOST_UNSUPPORTED,
+                ProblemId.HOST_UNSUPPORTED.local(
                         "nft rejects mfsha's rules" + cause,
                         NO_FIREWALL,
                         "use nftables 0.9.8 or later and Linux 5.10 or later; an older host can still be a witness");

@@ -5,6 +5,7 @@ import java.util.List;
 import org.mfsha.agent.cluster.crypto.ClusterKey;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 
@@ -31,14 +32,13 @@ record KeyCheck(String fingerprint, boolean rotating, String error) implements C
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (rotating) {
-            return List.of(new Finding(
-                    ProblemId.KEY_ROTATION_UNFINISHED,
+            return List.of(ProblemId.KEY_ROTATION_UNFINISHED.local(
                     "the rotation of the cluster key is not finished",
                     "the old key still grants access to this node",
                     "run `mfsha rotate-key finish`"));
         }
-        return error.isEmpty() ? List.of() : List.of(new Finding(ProblemId.CONFIG_ERROR, error, "", ""));
+        return error.isEmpty() ? List.of() : List.of(ProblemId.CONFIG_ERROR.local(error, ""));
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -57,16 +58,14 @@ record LocalUsersCheck(List<String> weaknesses, boolean hardLinksUnprotected) im
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
-        weaknesses.forEach(weakness -> findings.add(new Finding(
-                ProblemId.PATH_UNPROTECTED,
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
+        weaknesses.forEach(weakness -> findings.add(ProblemId.PATH_UNPROTECTED.local(
                 weakness + ", on which mfsha's configuration, programs or data depend",
                 "the agent runs as root, so any user who can modify that path can take over this host",
                 "let only root modify that path, or move the files elsewhere")));
         if (hardLinksUnprotected) {
-            findings.add(new Finding(
-                    ProblemId.PATH_UNPROTECTED,
+            findings.add(ProblemId.PATH_UNPROTECTED.local(
                     "fs.protected_hardlinks is 0 on this host",
                     "mfsmaster's user could make the agent change any file on the file system of DATA_PATH",
                     "run `sysctl -w fs.protected_hardlinks=1`, and add the setting to /etc/sysctl.d"));

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.MasterConfig;
@@ -43,40 +44,35 @@ public record MasterConfigCheck(
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (file.isEmpty()) {
-            return List.of(new Finding(
-                    ProblemId.CONFIG_ERROR,
+            return List.of(ProblemId.CONFIG_ERROR.local(
                     "could not read " + cfg + " (" + readError + ")",
                     "mfsmaster cannot be started without this file",
                     ""));
         }
-        List<Finding> findings = new ArrayList<>();
+        List<Problem> findings = new ArrayList<>();
         file.get()
                 .overlongLine()
-                .ifPresent(line -> findings.add(new Finding(
-                        ProblemId.CONFIG_ERROR,
+                .ifPresent(line -> findings.add(ProblemId.CONFIG_ERROR.local(
                         cfg + ":" + line + " is longer than " + MasterConfigFile.MAX_LINE_LENGTH + " characters",
                         "the agent does not accept this file",
                         "shorten the line")));
         if (!configuredPorts(file.get()).equals(ports.toString())) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_PROBLEM,
+            findings.add(ProblemId.CONFIG_PROBLEM.local(
                     "the ports in " + cfg + " have changed since the agent on this node was started",
                     "the agent continues to use " + ports,
                     "revert the change, or see " + Guide.OPERATIONS.section("Use other ports")));
         }
         if (MasterPorts.changesAtReload(file.get())) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_PROBLEM,
+            findings.add(ProblemId.CONFIG_PROBLEM.local(
                     cfg + " has the old key MATOCU_LISTEN_PORT, which mfsmaster ignores until its first reload",
                     "mfsha serves the clients on port " + ports.clients(),
                     "rename the key to MATOCL_LISTEN_PORT if the clients use its port, and otherwise delete it"));
         }
         MetaloggerListenHost metaloggers = MetaloggerListenHost.of(file.get(), nodeAddress);
         if (!metaloggers.allowsReplication()) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_PROBLEM,
+            findings.add(ProblemId.CONFIG_PROBLEM.local(
                     cfg + " has MATOML_LISTEN_HOST = " + metaloggers.configured(),
                     "standbys cannot replicate from that address, so mfsmaster instead serves the metadata at "
                             + metaloggers.effective(),

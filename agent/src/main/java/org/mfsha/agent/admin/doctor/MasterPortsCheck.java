@@ -2,6 +2,7 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.MasterProcess;
 
@@ -18,8 +19,8 @@ record MasterPortsCheck(Optional<String> mismatch) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
-        return mismatch.map(text -> new Finding(ProblemId.CONFIG_ERROR, text, "", "")).stream()
+    public List<Problem> findings() {
+        return mismatch.map(text -> ProblemId.CONFIG_ERROR.local(text, "")).stream()
                 .toList();
     }
 }

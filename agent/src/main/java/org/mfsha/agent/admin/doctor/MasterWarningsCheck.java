@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.SettingsFile;
@@ -31,9 +32,8 @@ record MasterWarningsCheck(String subject, List<String> warnings) implements Che
     }
 
     @Override
-    public List<Finding> findings() {
-        return List.of(new Finding(
-                ProblemId.CONFIG_WARNING,
+    public List<Problem> findings() {
+        return List.of(ProblemId.CONFIG_WARNING.local(
                 "mfsmaster warns about " + subject,
                 String.join("\n", warnings),
                 "correct the file or create the missing account, because `mfsha apply` refuses a file with warnings"));

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.MemoryRequirement;
@@ -35,26 +36,23 @@ public record MemoryCheck(MemoryRequirement need, boolean forkMayFail) implement
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         if (!need.isMet()) {
-            findings.add(new Finding(
-                    ProblemId.HOST_TOO_SMALL,
+            findings.add(ProblemId.HOST_TOO_SMALL.local(
                     "a second mfsmaster needs " + ByteSize.format(need.neededBytes()) + " of memory, but only "
                             + ByteSize.format(need.availableBytes()) + " is available",
                     "the kernel may kill the serving mfsmaster when a new replica is loaded on this host",
                     "add memory, or stop other services on this host"));
         } else if (need.availableBytes() < need.neededBytes() * GROWTH_MARGIN) {
-            findings.add(new Finding(
-                    ProblemId.RESOURCES_LOW,
+            findings.add(ProblemId.RESOURCES_LOW.local(
                     "there is barely enough memory for a second mfsmaster (" + ByteSize.format(need.neededBytes())
                             + " needed, " + ByteSize.format(need.availableBytes()) + " available)",
                     "if the metadata grows by a quarter, a new replica cannot be loaded next to the serving mfsmaster",
                     "plan to add memory"));
         }
         if (forkMayFail) {
-            findings.add(new Finding(
-                    ProblemId.RESOURCES_LOW,
+            findings.add(ProblemId.RESOURCES_LOW.local(
                     "mfsmaster uses about half of this host's memory or " + "more, and vm.overcommit_memory is not 1",
                     "the kernel may refuse the fork for the hourly metadata save; "
                             + "mfsmaster then saves in the foreground, which blocks all clients",

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -17,19 +18,17 @@ record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) imp
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         if (serving.chunkservers().servers().stream()
                 .anyMatch(server -> server.connected() && isVirtual(server.address()))) {
-            findings.add(new Finding(
-                    ProblemId.WRONG_ADDRESS,
+            findings.add(ProblemId.WRONG_ADDRESS.local(
                     "a chunkserver on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, which can delay reads and writes of its chunks",
                     "set BIND_HOST in its mfschunkserver.cfg to that host's own address, then restart it"));
         }
         if (serving.clients().clients().stream().anyMatch(client -> isVirtual(client.address()))) {
-            findings.add(new Finding(
-                    ProblemId.WRONG_ADDRESS,
+            findings.add(ProblemId.WRONG_ADDRESS.local(
                     "a mount on the master's host connects from the virtual IP",
                     "it loses that address in the next takeover, waits for a timeout, "
                             + "and fails unless the exports allow its new address",

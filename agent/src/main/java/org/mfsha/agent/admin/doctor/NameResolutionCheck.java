@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -21,7 +22,7 @@ public record NameResolutionCheck(Optional<Inet4Address> resolved, Inet4Address 
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         if (resolved.equals(Optional.of(virtualIp))) {
             return List.of();
         }
@@ -29,8 +30,7 @@ public record NameResolutionCheck(Optional<Inet4Address> resolved, Inet4Address 
         String summary = resolved.map(other -> "the name " + DEFAULT_MASTER_HOST + " resolves to "
                         + other.getHostAddress() + " on this host instead of the virtual IP " + address)
                 .orElse("the name " + DEFAULT_MASTER_HOST + " does not resolve on this host");
-        return List.of(new Finding(
-                ProblemId.WRONG_ADDRESS,
+        return List.of(ProblemId.WRONG_ADDRESS.local(
                 summary,
                 "clients, chunkservers and metaloggers that use this name cannot find the leader",
                 "make the name resolve to " + address + " on every host, either in DNS or with `echo '" + address + " "

@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 
 /**
  * Stands in for a check that has nothing to examine in the current state, for example because no mfsmaster is running
@@ -8,7 +9,7 @@ import java.util.List;
  */
 record NotChecked(String subject, String reason) implements Check {
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return List.of();
     }
 }

@@ -1,6 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -15,7 +16,7 @@ record OldestClientCheck(MooseVersion oldest) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return List.of();
     }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.net.Listeners.Listener;
 
@@ -27,12 +28,11 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         listeners.stream()
                 .filter(listener -> listener.port() == agentPort)
-                .forEach(listener -> findings.add(new Finding(
-                        ProblemId.PORT_IN_USE,
+                .forEach(listener -> findings.add(ProblemId.PORT_IN_USE.local(
                         "port " + agentPort + " is already in use by " + listener,
                         "the agents need this port to communicate with each other",
                         "stop that process, or set a different AGENT_PORT on every node")));
@@ -44,8 +44,7 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
             String ports = conflicting.stream()
                     .map(listener -> Integer.toString(listener.port()))
                     .collect(Collectors.joining(", "));
-            findings.add(new Finding(
-                    ProblemId.PORT_IN_USE,
+            findings.add(ProblemId.PORT_IN_USE.local(
                     "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
                     "mfsha needs these ports for its own mfsmaster, and it cannot adopt that "
                             + "process because it is not an mfsmaster running in MASTER_DATA_PATH",

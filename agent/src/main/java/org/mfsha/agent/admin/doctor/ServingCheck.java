@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
@@ -27,11 +28,10 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         if (master.savedInForeground()) {
-            findings.add(new Finding(
-                    ProblemId.CONFIG_PROBLEM,
+            findings.add(ProblemId.CONFIG_PROBLEM.local(
                     "the serving mfsmaster could not save its metadata in the background",
                     "all clients were blocked while it saved in the "
                             + "foreground, and will be blocked again at the next save",
@@ -42,23 +42,20 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
                 .map(Chunkserver::address)
                 .collect(Collectors.joining(", "));
         if (!missing.isEmpty()) {
-            findings.add(new Finding(
-                    ProblemId.CHUNKSERVERS_DISCONNECTED,
+            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.local(
                     "some chunkservers are not connected: " + missing,
                     "data stored only on these chunkservers cannot be read",
                     "start them, and check that MASTER_HOST in their mfschunkserver.cfg resolves to the virtual IP"));
         }
         if (missing.isEmpty() && chunkservers.servers().stream().noneMatch(Chunkserver::connected)) {
-            findings.add(new Finding(
-                    ProblemId.CHUNKSERVERS_DISCONNECTED,
+            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.local(
                     "no chunkserver is connected",
                     "no file can be read or written",
                     "start the chunkservers, and check that their MASTER_HOST resolves to the virtual IP"));
         }
         Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
         if (!newer.isEmpty()) {
-            findings.add(new Finding(
-                    ProblemId.CHUNKSERVERS_NEWER,
+            findings.add(ProblemId.CHUNKSERVERS_NEWER.local(
                     "some chunkservers are newer than mfsmaster " + master.version() + ": " + String.join(", ", newer),
                     "MooseFS requires the masters to be upgraded before the chunkservers",
                     "install the chunkservers' MooseFS version on all candidates"));
@@ -68,7 +65,7 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
     }
 
     /** Returns a note on the next upgrade step after the masters: first the chunkservers, then the clients. */
-    private Optional<Finding> nextUpgradeStep() {
+    private Optional<Problem> nextUpgradeStep() {
         Set<String> servers = servers(this::isOlder);
         Set<String> hosts = clients.clients().stream()
                 .filter(client -> isOlder(client.version()))
@@ -78,8 +75,7 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
             return Optional.empty();
         }
         boolean serversNext = !servers.isEmpty();
-        return Optional.of(new Finding(
-                ProblemId.PEERS_OLDER,
+        return Optional.of(ProblemId.PEERS_OLDER.local(
                 (serversNext ? "some chunkservers" : "some clients") + " are older than mfsmaster " + master.version()
                         + ": " + String.join(", ", serversNext ? servers : hosts),
                 "they still work, but mfsmaster may not use features that they lack, such as erasure coding",

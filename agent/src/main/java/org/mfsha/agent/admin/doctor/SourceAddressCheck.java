@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 
@@ -53,10 +54,9 @@ record SourceAddressCheck(List<String> refused) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return refused.stream()
-                .map(source -> new Finding(
-                        ProblemId.NOT_EXPORTED,
+                .map(source -> ProblemId.NOT_EXPORTED.local(
                         "mfssupervisor connects to another candidate from " + source
                                 + ", which is not this node's address",
                         "the leader refuses its requests to save the metadata, so "

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Subnet;
@@ -81,11 +82,10 @@ public record StrandedPeersCheck(List<String> peers, Inet4Address virtualIp) imp
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return peers.isEmpty()
                 ? List.of()
-                : List.of(new Finding(
-                        ProblemId.WRONG_ADDRESS,
+                : List.of(ProblemId.WRONG_ADDRESS.local(
                         "some clients or chunkservers do not use the virtual IP " + virtualIp.getHostAddress()
                                 + ", or some metaloggers are not listed in METALOGGERS",
                         "they will hang after the adoption, because mfsmaster "

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -119,24 +120,21 @@ public record UnitsCheck(
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
-        enabledMasterUnit.ifPresent(name -> findings.add(new Finding(
-                ProblemId.UNMANAGED_MASTER,
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
+        enabledMasterUnit.ifPresent(name -> findings.add(ProblemId.UNMANAGED_MASTER.local(
                 "systemd will start an unmanaged mfsmaster on this host at the next boot, in addition to mfsha's",
                 "that mfsmaster would serve outdated metadata or occupy the ports",
                 mask(name))));
         if (masterStartsAfterRemoval) {
-            findings.add(new Finding(
-                    ProblemId.BOOT_CONFIG,
+            findings.add(ProblemId.BOOT_CONFIG.local(
                     "systemd would start an mfsmaster on this host once mfsha is "
                             + "disabled or removed, because DATA_PATH is not " + DEFAULT_DATA_PATH,
                     "that mfsmaster would serve outdated metadata",
                     mask(MASTER_UNIT)));
         }
         if (agentInstalled && !agentEnabled) {
-            findings.add(new Finding(
-                    ProblemId.BOOT_CONFIG,
+            findings.add(ProblemId.BOOT_CONFIG.local(
                     "systemd will not start mfsha on this host at the next boot",
                     "this node would not rejoin the cluster after a reboot",
                     "systemctl enable --now " + unit));

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -73,13 +74,12 @@ public record VersionsCheck(
     }
 
     @Override
-    public List<Finding> findings() {
-        List<Finding> findings = new ArrayList<>();
+    public List<Problem> findings() {
+        List<Problem> findings = new ArrayList<>();
         untested().ifPresent(findings::add);
         leaderVersion()
                 .ifPresent(leaderVersion -> names(installed, version -> !canLoad(version, leaderVersion))
-                        .ifPresent(older -> findings.add(new Finding(
-                                ProblemId.MOOSEFS_OUTDATED,
+                        .ifPresent(older -> findings.add(ProblemId.MOOSEFS_OUTDATED.local(
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
                                 "that version may be unable to read the leader's metadata,"
@@ -93,7 +93,7 @@ public record VersionsCheck(
     }
 
     /** Returns the next upgrade step if the candidates run different versions, otherwise empty. */
-    public Optional<Finding> nextStep() {
+    public Optional<Problem> nextStep() {
         Optional<MooseVersion> newest = running.values().stream().max(MooseVersion::compareTo);
         Optional<MooseVersion> leaderVersion = leaderVersion();
         if (leaderVersion.isEmpty()) {
@@ -108,8 +108,7 @@ public record VersionsCheck(
         Map<String, MooseVersion> standbys = new TreeMap<>(running);
         standbys.remove(leaderName);
         Optional<String> remaining = names(standbys, other -> !other.equals(version));
-        return Optional.of(new Finding(
-                ProblemId.MOOSEFS_UPGRADE,
+        return Optional.of(ProblemId.MOOSEFS_UPGRADE.local(
                 "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
                         + ", which is already running on " + upgraded,
                 "once an upgraded node has become the leader, older versions may be unable to read its metadata",
@@ -123,10 +122,9 @@ public record VersionsCheck(
      * Returns a finding for the standbys that run an older version than the leader, but can still take over. Nodes that
      * are too old to take over are omitted, because a more serious finding lists them.
      */
-    private Optional<Finding> lastStep(MooseVersion newest) {
+    private Optional<Problem> lastStep(MooseVersion newest) {
         return names(running, version -> !version.equals(newest) && canLoad(version, newest))
-                .map(older -> new Finding(
-                        ProblemId.MOOSEFS_UPGRADE,
+                .map(older -> ProblemId.MOOSEFS_UPGRADE.local(
                         "MooseFS on " + older + " is older than version " + newest + " on the leader",
                         "it has the same metadata format, so it can take over unless it rejects a changelog entry",
                         "install " + newest + " on " + older));
@@ -144,15 +142,14 @@ public record VersionsCheck(
         return leader.map(running::get);
     }
 
-    private Optional<Finding> untested() {
+    private Optional<Problem> untested() {
         String untestedNodes = names(
                         installed,
                         version -> version.compareTo(OLDEST_TESTED) < 0 || version.compareTo(NEWEST_TESTED) > 0)
                 .orElse("");
         return untestedNodes.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Finding(
-                        ProblemId.MOOSEFS_UNTESTED,
+                : Optional.of(ProblemId.MOOSEFS_UNTESTED.local(
                         subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
                         "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
                         "check for a newer mfsha release, and test this "

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -31,10 +32,9 @@ record VoterStateCheck(Path dataPath, String fileSystem) implements Check {
     }
 
     @Override
-    public List<Finding> findings() {
+    public List<Problem> findings() {
         return IN_MEMORY.contains(fileSystem)
-                ? List.of(new Finding(
-                        ProblemId.VOTER_STATE_VOLATILE,
+                ? List.of(ProblemId.VOTER_STATE_VOLATILE.local(
                         dataPath + " is on an in-memory file system (" + fileSystem + ")",
                         "this node would lose its voter state on reboot, which "
                                 + "could allow two masters to serve at the same time",

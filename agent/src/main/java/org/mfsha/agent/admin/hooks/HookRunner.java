@@ -144,10 +144,9 @@ final class HookRunner {
      */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        files.problems().forEach(message -> problems.add(new Problem(ProblemId.HOOK_FAILED, message)));
+        files.problems().forEach(message -> problems.add(ProblemId.HOOK_FAILED.problem(message)));
         failures()
-                .forEach((hook, failure) -> problems.add(new Problem(
-                        ProblemId.HOOK_FAILED,
+                .forEach((hook, failure) -> problems.add(ProblemId.HOOK_FAILED.problem(
                         "hook " + nameOf(hook) + " " + failure.event().type().argument() + " failed at "
                                 + failure.failedAt()
                                 + " and will be retried periodically; see `journalctl -u mfsha` for its output")));

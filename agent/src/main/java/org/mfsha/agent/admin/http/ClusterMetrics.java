@@ -44,7 +44,7 @@ final class ClusterMetrics {
                     snapshot -> Stream.of(ProblemId.values())
                             .filter(id -> id.scope() == Scope.DEGRADATION)
                             .map(cause -> Sample.of(oneIf(snapshot.self().degradations().stream()
-                                            .anyMatch(degradation -> degradation.cause() == cause)))
+                                            .anyMatch(degradation -> degradation.id() == cause)))
                                     .withLabel("cause", cause.label())
                                     .withLabel(
                                             "severity",

@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.http;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -124,8 +123,8 @@ final class Health {
         // A critical degradation also makes a standby not ready, because clients would stall once it had taken over.
         Optional<String> stall = Stream.concat(
                         snapshot.self().degradations().stream()
-                                .filter(found -> found.cause().severity() == Severity.CRITICAL)
-                                .map(Degradation::message),
+                                .filter(found -> found.id().severity() == Severity.CRITICAL)
+                                .map(Problem::message),
                         snapshot.status().problems().stream()
                                 .filter(problem ->
                                         snapshot.isLeader() && problem.id().impact() == Impact.OUTAGE)

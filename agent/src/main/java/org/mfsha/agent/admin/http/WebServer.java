@@ -172,8 +172,7 @@ public final class WebServer implements AutoCloseable {
                 try {
                     listen(address);
                 } catch (IOException e) {
-                    problems = List.of(new Problem(
-                            ProblemId.HTTP_UNAVAILABLE,
+                    problems = List.of(ProblemId.HTTP_UNAVAILABLE.problem(
                             "the HTTP server could not listen on "
                                     + host(listenAddress) + ":" + port + " ("
                                     + e.getMessage()

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.admin.doctor.Finding;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.cluster.Cluster;
@@ -179,10 +178,10 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** Fails with a list of the clients and chunkservers that the adoption would disconnect, if there are any. */
     private void requireNoStrandedPeers() throws OperationException {
         try {
-            List<Finding> findings = StrandedPeersCheck.of(currentConfig.get()).findings();
+            List<Problem> findings = StrandedPeersCheck.of(currentConfig.get()).findings();
             if (!findings.isEmpty()) {
                 throw new OperationException("could not adopt mfsmaster: "
-                        + findings.getFirst().toMessage() + ". `mfsha adopt --force` disconnects them");
+                        + findings.getFirst().message() + ". `mfsha adopt --force` disconnects them");
             }
         } catch (IOException e) {
             throw new OperationException(

@@ -16,7 +16,7 @@ import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Risk;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.workers.Failures;
@@ -126,7 +126,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
     }
 
     private void refuseIfDegraded(String successor) throws OperationException {
-        List<Degradation> found = health.disadvantagesOf(successor, self.name());
+        List<Problem> found = health.disadvantagesOf(successor, self.name());
         if (!found.isEmpty()) {
             throw new OperationException("switchover refused: " + successor + " is degraded: "
                     + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");

@@ -18,7 +18,7 @@ import org.mfsha.agent.admin.readiness.PathFindings.Subject;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -57,7 +57,7 @@ public final class ClientPathMonitor {
     }
 
     /** Returns the current findings about this node and others. */
-    public List<Degradation> degradations() {
+    public List<Problem> degradations() {
         return findings.degradations();
     }
 
@@ -85,7 +85,7 @@ public final class ClientPathMonitor {
     }
 
     private boolean isDegraded(String node, ProblemId cause) {
-        return cluster.health().degradationsOf(node).stream().anyMatch(found -> found.cause() == cause);
+        return cluster.health().degradationsOf(node).stream().anyMatch(found -> found.id() == cause);
     }
 
     private boolean isDue(Subject subject, Duration firstDelay) {
@@ -149,7 +149,7 @@ public final class ClientPathMonitor {
         return findings.isUnreachable(reportsOf(standbys), BootClock.nanos());
     }
 
-    private List<List<Degradation>> reportsOf(List<Node> standbys) {
+    private List<List<Problem>> reportsOf(List<Node> standbys) {
         Map<String, HealthReport> reports = cluster.health().current();
         return standbys.stream()
                 .map(node -> Optional.ofNullable(reports.get(node.name()))

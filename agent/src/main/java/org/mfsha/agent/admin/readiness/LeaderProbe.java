@@ -23,7 +23,6 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -67,7 +66,7 @@ final class LeaderProbe {
     private Optional<NodeId> leader = Optional.empty();
     private LeaderReachability reachability = new LeaderReachability(false, false);
     private long dueNanos = BootClock.nanos();
-    private volatile Optional<Degradation> finding = Optional.empty();
+    private volatile Optional<Problem> finding = Optional.empty();
 
     /**
      * The leader and the endpoints at which it has replied. Present only if all of the leader's ports that this node
@@ -81,10 +80,10 @@ final class LeaderProbe {
          * Returns whether other nodes report the leader as unreachable, but only at endpoints that this node has
          * reached. The endpoints are compared because a witness may not know every virtual IP.
          */
-        boolean refutes(List<Degradation> ofLeader) {
+        boolean refutes(List<Problem> ofLeader) {
             List<String> reports = ofLeader.stream()
-                    .filter(found -> found.cause() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                    .map(Degradation::message)
+                    .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
+                    .map(Problem::text)
                     .toList();
             return !reports.isEmpty() && reports.stream().allMatch(this::namesOnlyReachedEndpoints);
         }
@@ -107,7 +106,7 @@ final class LeaderProbe {
     }
 
     /** Returns the degradation of the leader if one of its ports does not reply. */
-    Optional<Degradation> finding() {
+    Optional<Problem> finding() {
         return finding;
     }
 
@@ -195,13 +194,12 @@ final class LeaderProbe {
     }
 
     /** Returns the report of a node that gets no reply from these endpoints of the leader. */
-    static Degradation report(String reporter, String leaderName, List<InetSocketAddress> endpoints) {
+    static Problem report(String reporter, String leaderName, List<InetSocketAddress> endpoints) {
         String labels = endpoints.stream().map(LeaderProbe::label).collect(Collectors.joining(" and "));
-        return new Degradation(
+        return ProblemId.VIRTUAL_IP_UNREACHABLE.problem(
                 leaderName,
-                ProblemId.VIRTUAL_IP_UNREACHABLE,
                 reporter + " gets no reply from " + labels
-                        + ", so clients may hang. Open the port in the firewalls of both nodes");
+                        + ", so clients may hang. Open the port in the firewalls of both nodes", "");
     }
 
     private static String label(InetSocketAddress endpoint) {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
@@ -54,10 +54,10 @@ final class PathFindings {
         this.replaced = new Subject(self, ProblemId.VIRTUAL_IP_UNREACHABLE);
     }
 
-    List<Degradation> degradations() {
+    List<Problem> degradations() {
         return findings.entrySet().stream()
                 .map(found ->
-                        new Degradation(found.getKey().node(), found.getKey().cause(), found.getValue()))
+                        found.getKey().cause().problem(found.getKey().node(), found.getValue(), ""))
                 .toList();
     }
 
@@ -104,17 +104,17 @@ final class PathFindings {
     }
 
     /** Returns whether all standbys report that they cannot reach this leader. */
-    boolean isReportedUnreachable(List<List<Degradation>> reportsOfStandbys) {
+    boolean isReportedUnreachable(List<List<Problem>> reportsOfStandbys) {
         return reportsOfStandbys.stream()
                 .allMatch(report ->
-                        report.stream().anyMatch(found -> new Subject(found.node(), found.cause()).equals(replaced)));
+                        report.stream().anyMatch(found -> new Subject(found.subject(), found.id()).equals(replaced)));
     }
 
     /**
      * Returns whether all standbys report that they cannot reach this leader, and these reports cannot be explained by
      * a recent overload of mfsmaster, or by a firewall fault that may just have been repaired.
      */
-    boolean isUnreachable(List<List<Degradation>> reportsOfStandbys, long now) {
+    boolean isUnreachable(List<List<Problem>> reportsOfStandbys, long now) {
         return now - doubtfulUntilNanos >= 0 && isReportedUnreachable(reportsOfStandbys);
     }
 

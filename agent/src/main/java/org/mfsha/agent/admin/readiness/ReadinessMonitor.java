@@ -18,7 +18,6 @@ import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
@@ -188,7 +187,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     public HealthReport report(Optional<ConfigSync> sync, List<String> hardwareAddresses, String termination) {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
-        List<Degradation> found =
+        List<Problem> found =
                 new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
         leaderProbe.finding().ifPresent(found::add);
         Duration electionTimeout =
@@ -210,7 +209,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                 .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
                 .ifPresent(found::add);
         sharedProblems.forEach(
-                problem -> found.add(new Degradation(self(), problem.id(), self() + ": " + problem.message())));
+                problem -> found.add(problem.id().problem(self(), self() + ": " + problem.message(), "")));
         if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
             for (Node peer : config().cluster().peers()) {
                 if (peer.kind().votes()
@@ -218,11 +217,10 @@ public final class ReadinessMonitor implements AutoCloseable {
                                 .of(new NodeId(peer.name()))
                                 .filter(LastSeen::isReachable)
                                 .isEmpty()) {
-                    found.add(new Degradation(
+                    found.add(ProblemId.NODE_UNREACHABLE.problem(
                             peer.name(),
-                            ProblemId.NODE_UNREACHABLE,
                             self() + " receives no messages from " + peer.name()
-                                    + ", whose vote it may need: open AGENT_PORT between them"));
+                                    + ", whose vote it may need: open AGENT_PORT between them", ""));
                 }
             }
         }

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
@@ -23,27 +22,25 @@ final class ReadinessRules {
      * Reports a slow disk if two sequential vote writes, by the campaigning node and by a voter, would exceed the
      * election timeout.
      */
-    static Optional<Degradation> slowDisk(String node, Duration voteWrite, Duration electionTimeout) {
+    static Optional<Problem> slowDisk(String node, Duration voteWrite, Duration electionTimeout) {
         return voteWrite.multipliedBy(2).compareTo(electionTimeout) <= 0
                 ? Optional.empty()
-                : Optional.of(new Degradation(
+                : Optional.of(ProblemId.SLOW_DISK.problem(
                         node,
-                        ProblemId.SLOW_DISK,
                         "writing a vote takes " + voteWrite.toMillis() + " ms, more than half the election timeout of "
                                 + electionTimeout.toMillis() + " ms, so an election needs several attempts. Put"
-                                + " DATA_PATH on a faster or less busy disk"));
+                                + " DATA_PATH on a faster or less busy disk", ""));
     }
 
-    static Optional<Degradation> configWarning(String node, List<String> warnings) {
+    static Optional<Problem> configWarning(String node, List<String> warnings) {
         return warnings.stream()
                 .findFirst()
-                .map(first -> new Degradation(
+                .map(first -> ProblemId.CONFIG_WARNING.problem(
                         node,
-                        ProblemId.CONFIG_WARNING,
                         "its MooseFS configuration causes a warning: " + first
                                 + (warnings.size() > 1 ? " (and " + (warnings.size() - 1) + " more)" : "")
                                 + ". Create the missing account on that node, or "
-                                + "correct the file and run `mfsha apply`"));
+                                + "correct the file and run `mfsha apply`", ""));
     }
 
     /**
@@ -84,25 +81,23 @@ final class ReadinessRules {
      * Reports a configuration that differs from the leader's. Different versions do not count, because one of the two
      * nodes is about to fetch the other's configuration.
      */
-    static Optional<Degradation> drift(String node, ConfigSync.State local, String leader, HealthReport leaderReport) {
+    static Optional<Problem> drift(String node, ConfigSync.State local, String leader, HealthReport leaderReport) {
         if (local.version() != leaderReport.configVersion()) {
             return Optional.empty();
         }
         if (local.digest() != leaderReport.configDigest()) {
-            return Optional.of(new Degradation(
+            return Optional.of(ProblemId.CONFIG_DRIFT.problem(
                     node,
-                    ProblemId.CONFIG_DRIFT,
                     "its MooseFS configuration differs from that of " + leader
                             + ". `mfsha doctor` shows the differences; run `mfsha apply` "
-                            + "on the node that has the correct configuration"));
+                            + "on the node that has the correct configuration", ""));
         }
         boolean resolved = local.accountsDigest() != 0 && leaderReport.accountsDigest() != 0;
         return resolved && local.accountsDigest() != leaderReport.accountsDigest()
-                ? Optional.of(new Degradation(
+                ? Optional.of(ProblemId.CONFIG_DRIFT.problem(
                         node,
-                        ProblemId.CONFIG_DRIFT,
                         "a user or group in mfsexports.cfg has a different ID than on " + leader
-                                + ". Make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs"))
+                                + ". Make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs", ""))
                 : Optional.empty();
     }
 

@@ -153,8 +153,7 @@ public final class ArchiveService implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             if (!executor.isShutdown()) {
                 LOG.log(Level.WARNING, "could not update the archive", e);
-                problems = List.of(new Problem(
-                        ProblemId.ARCHIVE_FAILED,
+                problems = List.of(ProblemId.ARCHIVE_FAILED.problem(
                         "could not update the archive in " + archive.root() + ": " + e.getMessage()));
             }
         }

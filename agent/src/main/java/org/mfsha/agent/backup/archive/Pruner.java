@@ -76,8 +76,7 @@ final class Pruner {
         }
         List<Problem> problems = new ArrayList<>();
         if (decision.remainingBytes() > maxBytes) {
-            problems.add(new Problem(
-                    ProblemId.ARCHIVE_FAILED,
+            problems.add(ProblemId.ARCHIVE_FAILED.problem(
                     "the archive uses " + decision.remainingBytes() / (1 << 20)
                             + " MiB, which exceeds ARCHIVE_MAX_SIZE;"
                             + " nothing more can be deleted, because only the "
@@ -86,8 +85,7 @@ final class Pruner {
         }
         for (Path quarantined : Archive.list(archive.root())) {
             if (quarantined.toString().endsWith(CORRUPT_LABEL)) {
-                problems.add(new Problem(
-                        ProblemId.ARCHIVE_FAILED,
+                problems.add(ProblemId.ARCHIVE_FAILED.problem(
                         "a corrupt archive file was quarantined in " + quarantined + " and is no longer used;"
                                 + " inspect the directory, then delete it"));
             }

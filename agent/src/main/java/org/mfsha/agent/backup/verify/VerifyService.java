@@ -152,16 +152,14 @@ public final class VerifyService implements AutoCloseable {
         log.last().ifPresent(last -> {
             switch (last.result()) {
                 case DIFFERENT ->
-                    problems.add(new Problem(
-                            ProblemId.REPLICA_DIFFERS,
+                    problems.add(ProblemId.REPLICA_DIFFERS.problem(
                             "this node's " + last.text() + "; " + sections(last)
                                     + ". The replica was quarantined and a new one is being built. "
                                     + "`mfsha history` shows the differences. Check"
                                     + " this host for disk or memory faults, and run "
                                     + "`mfsha verify` after the leader's next save"));
                 case FAILED ->
-                    problems.add(new Problem(
-                            ProblemId.VERIFICATION_FAILED,
+                    problems.add(ProblemId.VERIFICATION_FAILED.problem(
                             "could not verify this node's replica: " + last.text()
                                     + ". Fix the cause, then run `mfsha verify`"));
                 default -> {}

@@ -23,7 +23,7 @@ import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
 import org.mfsha.agent.cluster.codec.PeerMessage.PauseUpdate;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.ResendOutcome;
@@ -248,10 +248,10 @@ public final class PeerCodec {
             out.write(MAC.parseHex(address));
         }
         out.writeByte(report.degradations().size());
-        for (Degradation degradation : report.degradations()) {
-            out.writeUTF(degradation.node());
-            out.writeUTF(degradation.cause().name());
-            out.writeUTF(truncate(degradation.message()));
+        for (Problem degradation : report.degradations()) {
+            out.writeUTF(degradation.subject());
+            out.writeUTF(degradation.id().name());
+            out.writeUTF(truncate(degradation.text()));
         }
         // The reason for the termination is shortened further if long names would make the report exceed a datagram.
         int following = Short.BYTES + (report.finalPosition().isPresent() ? 1 + 2 * Long.BYTES : 0);
@@ -275,7 +275,7 @@ public final class PeerCodec {
             in.readFully(address);
             addresses.add(MAC.formatHex(address));
         }
-        List<Degradation> degradations = new ArrayList<>();
+        List<Problem> degradations = new ArrayList<>();
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
             String node = in.readUTF();
             String cause = in.readUTF();
@@ -283,7 +283,7 @@ public final class PeerCodec {
             // Skip a cause that only another release knows: takeovers depend on the rest of the report.
             for (ProblemId id : ProblemId.values()) {
                 if (id.name().equals(cause)) {
-                    degradations.add(new Degradation(node, id, message));
+                    degradations.add(id.problem(node, message, ""));
                 }
             }
         }

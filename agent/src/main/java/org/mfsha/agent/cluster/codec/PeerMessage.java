@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Message;
@@ -47,7 +47,7 @@ public sealed interface PeerMessage {
             long configDigest,
             long accountsDigest,
             List<String> hardwareAddresses,
-            List<Degradation> degradations,
+            List<Problem> degradations,
             String termination,
             Optional<Position> finalPosition)
             implements PeerMessage {

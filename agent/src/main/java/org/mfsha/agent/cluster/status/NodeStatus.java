@@ -43,7 +43,7 @@ public record NodeStatus(
         Optional<String> moosefsVersion,
         Optional<Long> lastSeenMillis,
         Optional<Long> clockOffsetMillis,
-        List<Degradation> degradations,
+        List<Problem> degradations,
         Optional<String> notReadyId,
         Optional<String> metadataFormat,
         Optional<Boolean> settingsMatch) {
@@ -67,7 +67,7 @@ public record NodeStatus(
                 moosefsVersion,
                 lastSeenMillis,
                 clockOffsetMillis,
-                degradations.stream().filter(found -> found.cause() != cause).toList(),
+                degradations.stream().filter(found -> found.id() != cause).toList(),
                 notReadyId,
                 metadataFormat,
                 settingsMatch);

@@ -162,8 +162,23 @@ public enum ProblemId {
         return RecordJson.label(this);
     }
 
-    /** Returns a problem of this kind. */
+    /** Returns a problem of this kind; {@link Problem} describes the parameters. */
+    public Problem problem(String subject, String summary, String remedy) {
+        return new Problem(this, subject, summary, "", remedy);
+    }
+
+    /** Only for callers that do not state a subject and a remedy yet. Do not add any. */
     public Problem problem(String message) {
-        return new Problem(this, message);
+        return problem(Problem.CLUSTER, message, "");
+    }
+
+    /** Returns a problem whose subject is the host that has detected it. */
+    public Problem local(String summary, String remedy) {
+        return local(summary, "", remedy);
+    }
+
+    /** Like {@link #local(String, String)}, with an explanation. */
+    public Problem local(String summary, String detail, String remedy) {
+        return new Problem(this, Problem.THIS_HOST, summary, detail, remedy);
     }
 }

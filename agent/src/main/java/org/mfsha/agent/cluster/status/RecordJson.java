@@ -31,6 +31,9 @@ public final class RecordJson {
 
     /** Converts a record to a map whose keys are in component order. */
     public static Map<String, Object> toMap(Record record) {
+        if (record instanceof Problem problem) {
+            return toMap(ProblemJson.of(problem));
+        }
         Map<String, Object> members = new LinkedHashMap<>();
         for (RecordComponent component : record.getClass().getRecordComponents()) {
             Object value = valueOf(component, record);
@@ -80,6 +83,9 @@ public final class RecordJson {
      * @throws IllegalArgumentException if a member is missing or has the wrong type
      */
     public static <R extends Record> R read(Class<R> type, @Nullable Object parsed) {
+        if (type == Problem.class) {
+            return type.cast(read(ProblemJson.class, parsed).toProblem());
+        }
         Map<?, ?> members = expect(Map.class, type.getSimpleName(), parsed);
         RecordComponent[] components = type.getRecordComponents();
         Object[] values = Arrays.stream(components)

@@ -6,7 +6,10 @@ public enum Scope {
     LOCAL,
     /** Only one node can detect it, and passes it to all others in its health report. */
     SHARED,
-    /** It is the cause of a {@link Degradation}. All nodes list it, and avoid the affected node as a successor. */
+    /**
+     * It does not prevent its subject from voting or taking over, but would slow down a takeover or harm clients
+     * afterwards. All nodes list it, and avoid that node as a successor.
+     */
     DEGRADATION,
     /** Only {@code mfsha doctor} checks for it, so it has no metric. */
     DOCTOR

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.Inet4Address;
+import org.mfsha.agent.cluster.status.Problem;
 
 /** Provides the virtual IP and the assertion that the tests of the doctor checks share. */
 final class CheckFixtures {
@@ -10,7 +11,7 @@ final class CheckFixtures {
 
     private CheckFixtures() {}
 
-    static Finding onlyFinding(Check check) {
+    static Problem onlyFinding(Check check) {
         assertThat(check.findings()).hasSize(1);
         return check.findings().getFirst();
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Severity;
@@ -43,7 +44,7 @@ final class ChecksTest {
     @Test
     void everyIdOfTheDoctorHasAnExample() {
         assertThat(FindingExamples.ofDoctor())
-                .map(Finding::id)
+                .map(Problem::id)
                 .hasSameElementsAs(Stream.of(ProblemId.values())
                         .filter(id -> id.scope() == Scope.DOCTOR)
                         .toList());
@@ -60,7 +61,7 @@ final class ChecksTest {
             var warning =
                     new ConfigProblem(FILE, 0, "4 voters tolerate no more failures than 3", "add a witness", false);
             assertThat(new ConfigurationCheck(List.of(critical, warning), "").findings())
-                    .extracting(Finding::severity)
+                    .extracting(Problem::severity)
                     .containsExactly(Severity.CRITICAL, Severity.WARNING);
         }
     }

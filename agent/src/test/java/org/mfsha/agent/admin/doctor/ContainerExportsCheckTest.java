@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Severity;
 
 final class ContainerExportsCheckTest {
@@ -26,8 +27,8 @@ final class ContainerExportsCheckTest {
     void warnsIfOnlyTheHostIsAdmitted(String host) {
         assertThat(check(host, "172.17.0.3", "172.18.0.0/16", "invalid").findings())
                 .singleElement()
-                .returns(Severity.WARNING, Finding::severity)
-                .extracting(Finding::toMessage)
+                .returns(Severity.WARNING, Problem::severity)
+                .extracting(Problem::message)
                 .asString()
                 .contains("10.77.0.11", "172.17.0.2", "172.17.0.0/16");
     }

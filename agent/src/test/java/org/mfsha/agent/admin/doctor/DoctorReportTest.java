@@ -14,11 +14,11 @@ import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.linux.net.Listeners.Listener;
 
 final class DoctorReportTest {
-    private record StubCheck(String subject, List<Finding> findings) implements Check {}
+    private record StubCheck(String subject, List<Problem> findings) implements Check {}
 
-    private static final Finding SLOW = new Finding(ProblemId.RESOURCES_LOW, "it is slow", "clients wait", "");
-    private static final Finding BROKEN =
-            new Finding(ProblemId.CONFIG_ERROR, "it is broken", "nothing works", "fix it");
+    private static final Problem SLOW = ProblemId.RESOURCES_LOW.local("it is slow", "clients wait", "");
+    private static final Problem BROKEN =
+            ProblemId.CONFIG_ERROR.local("it is broken", "nothing works", "fix it");
 
     private static Status status(Optional<String> leader, long epoch, List<Problem> problems) {
         return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
@@ -57,7 +57,7 @@ final class DoctorReportTest {
         var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
         assertThat(DoctorReport.of(List.of(agent, rotation)).findings())
-                .map(Finding::summary)
+                .map(Problem::summary)
                 .containsExactly("m2", "w1", rotation.findings().getFirst().summary());
     }
 
@@ -73,24 +73,24 @@ final class DoctorReportTest {
     void unresponsiveAgentIsCriticalOnlyIfItHasRunBefore() {
         assertThat(new AgentCheck(Optional.empty(), "no socket", true).findings())
                 .singleElement()
-                .returns(Severity.CRITICAL, Finding::severity);
+                .returns(Severity.CRITICAL, Problem::severity);
         assertThat(new AgentCheck(Optional.empty(), "no socket", false).findings())
                 .singleElement()
-                .returns(Severity.NOTE, Finding::severity);
+                .returns(Severity.NOTE, Problem::severity);
     }
 
     @Test
     void missingLeaderOrStandbyIsCriticalOnceClusterHasHadLeader() {
         assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 3, List.of())), "", true).findings())
                 .singleElement()
-                .returns(Severity.CRITICAL, Finding::severity);
+                .returns(Severity.CRITICAL, Problem::severity);
         assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 0, List.of())), "", true).findings())
                 .singleElement()
-                .returns(Severity.WARNING, Finding::severity);
-        var noStandby = new Problem(ProblemId.NO_HOT_STANDBY, "there is no hot standby");
+                .returns(Severity.WARNING, Problem::severity);
+        var noStandby = ProblemId.NO_HOT_STANDBY.problem("there is no hot standby");
         assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(noStandby))), "", true).findings())
                 .singleElement()
-                .returns(Severity.CRITICAL, Finding::severity);
+                .returns(Severity.CRITICAL, Problem::severity);
     }
 
     @Test

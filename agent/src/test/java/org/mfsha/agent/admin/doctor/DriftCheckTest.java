@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.SettingsFile;
 
@@ -46,8 +47,8 @@ final class DriftCheckTest {
                 new NodeFiles("m2", "version: 3.0.117-1", Map.of()));
         assertThat(check.findings())
                 .singleElement()
-                .returns("on m1: mfsha apply", Finding::remedy)
-                .returns(Severity.WARNING, Finding::severity);
+                .returns("on m1: mfsha apply", Problem::remedy)
+                .returns(Severity.WARNING, Problem::severity);
     }
 
     @Test
@@ -66,7 +67,7 @@ final class DriftCheckTest {
                         .findings())
                 .singleElement()
                 .satisfies(finding ->
-                        assertThat(finding.toMessage()).contains("AUTH_CODE").doesNotContain("sesame", "street"));
+                        assertThat(finding.message()).contains("AUTH_CODE").doesNotContain("sesame", "street"));
     }
 
     @Test

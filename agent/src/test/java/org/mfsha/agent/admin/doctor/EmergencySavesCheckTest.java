@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
 
 final class EmergencySavesCheckTest {
     @TempDir
@@ -25,7 +26,7 @@ final class EmergencySavesCheckTest {
         Path renamed = Files.createFile(
                 Files.createDirectories(root.resolve("home/moose")).resolve("metadata.mfs.emergency.1700000000000"));
         assertThat(EmergencySavesCheck.of(root, cfg).findings())
-                .extracting(Finding::toMessage)
+                .extracting(Problem::message)
                 .satisfiesExactly(
                         inHome -> assertThat(inHome).endsWith("rm " + renamed),
                         inTmp -> assertThat(inTmp)

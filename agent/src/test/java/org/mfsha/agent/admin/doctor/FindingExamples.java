@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
@@ -43,7 +44,7 @@ public final class FindingExamples {
     private FindingExamples() {}
 
     /** Returns the examples of the findings that only the doctor reports; problems.md describes the others. */
-    public static List<Finding> ofDoctor() {
+    public static List<Problem> ofDoctor() {
         return DoctorReport.of(checks()).findings().stream()
                 .filter(finding -> finding.id().scope() == Scope.DOCTOR)
                 .distinct()

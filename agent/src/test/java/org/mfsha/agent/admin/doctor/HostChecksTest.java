@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.master.MemoryRequirement;
 import org.mfsha.linux.net.Listeners.Listener;
@@ -33,10 +34,10 @@ final class HostChecksTest {
 
         @Test
         void nonlocalBindIsCritical() {
-            Finding finding = onlyFinding(new KernelCheck(true, Map.of()));
+            Problem finding = onlyFinding(new KernelCheck(true, Map.of()));
 
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
-            assertThat(finding.toMessage()).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0");
+            assertThat(finding.message()).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0");
         }
 
         @ParameterizedTest
@@ -46,11 +47,11 @@ final class HostChecksTest {
             "NF_TABLES, CONFIG_NF_TABLES_INET"
         })
         void reportsOnlyRootCauseIfAllFirewallProbesFail(KernelFeature cause, String remedy) {
-            Finding finding = onlyFinding(withFailingProbes(
+            Problem finding = onlyFinding(withFailingProbes(
                     cause, KernelFeature.NF_TABLES, KernelFeature.NFT_REJECT, KernelFeature.FIREWALL_RULES));
 
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
-            assertThat(finding.toMessage()).contains("(first error)", remedy).doesNotContain("follow-up");
+            assertThat(finding.message()).contains("(first error)", remedy).doesNotContain("follow-up");
         }
 
         private static KernelCheck withFailingProbes(KernelFeature... failing) {
@@ -104,7 +105,7 @@ final class HostChecksTest {
 
         @Test
         void reportsOtherMfsmasterThatUsesMasterPorts() {
-            Finding finding = onlyFinding(new PortsCheck(List.of(MASTER), 9430, OptionalLong.empty()));
+            Problem finding = onlyFinding(new PortsCheck(List.of(MASTER), 9430, OptionalLong.empty()));
             assertThat(finding.summary()).contains("9421", "mfsmaster 77");
             assertThat(finding.remedy()).contains("systemctl mask --now --no-reload moosefs-master");
         }
@@ -203,7 +204,7 @@ final class HostChecksTest {
 
             assertThat(defaultCheck().findings()).isEmpty();
             assertThat(onlyFinding(UnitsCheck.of(root, CONFIGURATION, MASTER_CFG, Path.of("/srv/mfsha")))
-                            .toMessage())
+                            .message())
                     .contains("once mfsha is disabled", "systemctl mask moosefs-master ");
         }
 

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -21,7 +22,7 @@ final class LocalUsersCheckTest {
     @TempDir
     private Path root;
 
-    private List<Finding> findings(String protectedHardLinks) throws IOException {
+    private List<Problem> findings(String protectedHardLinks) throws IOException {
         Files.writeString(
                 Files.createDirectories(root.resolve("sys/fs")).resolve("protected_hardlinks"), protectedHardLinks);
         var self = new Node("m1", Addresses.parse("127.0.0.1"), NodeKind.CANDIDATE);
@@ -33,8 +34,8 @@ final class LocalUsersCheckTest {
 
     @Test
     void reportsUnrestrictedHardLinks() throws IOException {
-        assertThat(findings("1\n")).map(Finding::id).doesNotContain(ProblemId.PATH_UNPROTECTED);
-        assertThat(findings("0\n")).map(Finding::id).contains(ProblemId.PATH_UNPROTECTED);
+        assertThat(findings("1\n")).map(Problem::id).doesNotContain(ProblemId.PATH_UNPROTECTED);
+        assertThat(findings("0\n")).map(Problem::id).contains(ProblemId.PATH_UNPROTECTED);
     }
 
     @Test

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Subnet;
@@ -52,14 +53,14 @@ final class MooseFsChecksTest {
 
         @Test
         void versionOlderThanLeaderVersionIsCritical() {
-            Finding finding = onlyFinding(running(Map.of("m1", NEW, "m2", OLD)));
+            Problem finding = onlyFinding(running(Map.of("m1", NEW, "m2", OLD)));
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
             assertThat(finding.summary()).isEqualTo("MooseFS on m2 is older than version 4.57.5 on the leader m1");
         }
 
         @Test
         void olderInstalledVersionIsCriticalWhileNewerVersionIsStillRunning() {
-            Finding finding = onlyFinding(new VersionsCheck(
+            Problem finding = onlyFinding(new VersionsCheck(
                     Optional.of("m1"), Map.of("m1", NEW, "m2", NEW), Map.of("m1", NEW, "m2", OLD), Map.of()));
             assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
         }
@@ -69,7 +70,7 @@ final class MooseFsChecksTest {
             var patched = new MooseVersion(4, 59, 2);
             Map<String, MooseVersion> versions = Map.of("m1", patched, "m2", NEW);
 
-            Finding finding = onlyFinding(new VersionsCheck(
+            Problem finding = onlyFinding(new VersionsCheck(
                     Optional.of("m1"), versions, versions, Map.of(patched, "0000abcd", NEW, "0000abcd")));
 
             assertThat(finding.severity()).isEqualTo(Severity.WARNING);
@@ -93,7 +94,7 @@ final class MooseFsChecksTest {
 
         @Test
         void reportsUntestedVersionAsNote() {
-            Finding finding = onlyFinding(VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"));
+            Problem finding = onlyFinding(VersionsCheck.ofHost("m1", "version: 5.0.1-1 ; build: 1"));
             assertThat(finding.severity()).isEqualTo(Severity.NOTE);
             assertThat(finding.summary()).contains("5.0.1");
         }
@@ -122,7 +123,7 @@ final class MooseFsChecksTest {
             List<Inet4Address> other = List.of(Inet4Address.ofLiteral("10.77.0.100"));
 
             assertThat(onlyFinding(new MovingPeersCheck(check(master, true), same))
-                            .toMessage())
+                            .message())
                     .contains("BIND_HOST");
             assertThat(new MovingPeersCheck(check(master, false), same).findings())
                     .isEmpty();
@@ -203,7 +204,7 @@ final class MooseFsChecksTest {
                     true,
                     false);
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
-            assertThat(onlyFinding(check).toMessage()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
+            assertThat(onlyFinding(check).message()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
         }
 
         @ParameterizedTest
@@ -233,7 +234,7 @@ final class MooseFsChecksTest {
                     Optional.of(VIRTUAL_IP),
                     true,
                     false);
-            assertThat(onlyFinding(check).toMessage()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
+            assertThat(onlyFinding(check).message()).contains("5 seconds", "MASTER_RECONNECTION_DELAY = 1");
         }
     }
 
@@ -286,7 +287,7 @@ final class MooseFsChecksTest {
 
         @Test
         void reportsTimeUntilFirstHourlySaveUnlessMasterSupportsSaveRequests() {
-            Finding finding = onlyFinding(new ExistingMetadataCheck(DIRECTORY, true, false, true, false, HALF_PAST));
+            Problem finding = onlyFinding(new ExistingMetadataCheck(DIRECTORY, true, false, true, false, HALF_PAST));
             assertThat(finding.severity()).isEqualTo(Severity.NOTE);
             assertThat(finding.detail()).contains("in 30 min");
 

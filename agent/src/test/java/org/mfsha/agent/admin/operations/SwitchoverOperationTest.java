@@ -33,7 +33,7 @@ import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.rpc.Wire;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecords;
@@ -42,7 +42,7 @@ import org.mfsha.core.election.Coordinator.LeaderStage;
 
 /** Tests refused and failed switchovers, including vetoes by hooks. Successful switchovers are tested in the lab. */
 final class SwitchoverOperationTest {
-    private static final Degradation SLOW = new Degradation("m3", ProblemId.SLOW_DISK, "its disk is slow");
+    private static final Problem SLOW = ProblemId.SLOW_DISK.problem("m3", "its disk is slow", "");
 
     @TempDir
     private Path root;
@@ -127,7 +127,7 @@ final class SwitchoverOperationTest {
     }
 
     private void reportConfigWarning(String node) {
-        var warning = new Degradation(node, ProblemId.CONFIG_WARNING, "a typo");
+        var warning = ProblemId.CONFIG_WARNING.problem(node, "a typo", "");
         health.accept(node, new HealthReport(0, 0, 0, 0, List.of(), List.of(warning), "", Optional.empty()));
     }
 

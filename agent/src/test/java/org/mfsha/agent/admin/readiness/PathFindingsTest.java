@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.admin.readiness.PathFindings.Subject;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 final class PathFindingsTest {
@@ -39,13 +39,13 @@ final class PathFindingsTest {
         findings.onReplaced(0);
         findings.onLeaderChanged();
 
-        assertThat(findings.degradations()).extracting(Degradation::node).containsExactly("m1");
+        assertThat(findings.degradations()).extracting(Problem::subject).containsExactly("m1");
     }
 
     @Test
     void leaderIsUnreachableOnlyIfAllStandbysSaySoAndItIsNotOverloaded() {
-        var unreachable = List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
-        var other = List.of(new Degradation("m3", ProblemId.VIRTUAL_IP_UNREACHABLE, ""));
+        var unreachable = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", ""));
+        var other = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m3", "", ""));
 
         assertThat(findings.isUnreachable(List.of(unreachable, unreachable), MINUTE))
                 .isTrue();
@@ -56,7 +56,7 @@ final class PathFindingsTest {
 
     @Test
     void reportsAreInconclusiveUntilTheChunkserversCanHaveReconnectedAfterAStall() {
-        var reports = List.of(List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, "")));
+        var reports = List.of(List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", "")));
         findings.onOverloaded(MINUTE);
 
         assertThat(findings.isUnreachable(
@@ -69,7 +69,7 @@ final class PathFindingsTest {
 
     @Test
     void reportsAreInconclusiveJustAfterAStandbyHasBeenRepaired() {
-        var reports = List.of(List.of(new Degradation("m1", ProblemId.VIRTUAL_IP_UNREACHABLE, "")));
+        var reports = List.of(List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", "")));
         var standby = new PathFindings.Subject("m2", ProblemId.CLIENT_PATH);
         findings.set(standby, Optional.of("blocked"));
 

@@ -12,7 +12,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.ExportAccounts;
@@ -69,7 +68,7 @@ final class ReadinessRulesTest {
                 .containsExactly(ProblemId.CONFIG_NOT_APPLIED);
     }
 
-    private static Optional<Degradation> drift(long version, long digest, long accounts) {
+    private static Optional<Problem> drift(long version, long digest, long accounts) {
         return ReadinessRules.drift(
                 "m2",
                 new ConfigSync.State(version, digest, accounts, List.of()),

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
-import org.mfsha.agent.cluster.status.Degradation;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.cluster.status.Role;
@@ -64,8 +64,8 @@ final class PeerCodecTest {
     @ParameterizedTest
     @ValueSource(strings = {"LATER_NAME", "PROXY_PATH"})
     void healthReportSurvivesAnUnknownProblemId(String cause) throws IOException {
-        var unknown = new Degradation("m1", ProblemId.COLD_START, "first");
-        var known = new Degradation("m2", ProblemId.CLOCK_OFFSET, "second");
+        var unknown = ProblemId.COLD_START.problem("m1", "first", "");
+        var known = ProblemId.CLOCK_OFFSET.problem("m2", "second", "");
         byte[] sent = PeerCodec.encode(
                 new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end", Optional.empty()));
         String other = new String(sent, StandardCharsets.ISO_8859_1).replace("COLD_START", cause);
@@ -91,8 +91,8 @@ final class PeerCodecTest {
         List<String> addresses = Collections.nCopies(HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe");
         String text = "x".repeat(1_000);
         for (ProblemId id : ProblemId.values()) {
-            List<Degradation> found = Collections.nCopies(
-                    HealthReport.MAX_DEGRADATIONS, new Degradation(LONGEST_NODE_ID.name(), id, text));
+            List<Problem> found = Collections.nCopies(
+                    HealthReport.MAX_DEGRADATIONS, id.problem(LONGEST_NODE_ID.name(), text, ""));
             var report = new HealthReport(4, 3, 2, 1, addresses, found, text, Optional.of(MAX_POSITION));
 
             assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);

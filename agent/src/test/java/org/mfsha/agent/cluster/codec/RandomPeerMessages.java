@@ -14,7 +14,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.AppendOutcome;
-import org.mfsha.agent.cluster.status.Degradation;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
@@ -59,7 +58,7 @@ final class RandomPeerMessages {
                 Collections.nCopies(PeerMessage.HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe"),
                 Collections.nCopies(
                         PeerMessage.HealthReport.MAX_DEGRADATIONS,
-                        new Degradation("n".repeat(32), ProblemId.CONFIG_WARNING, "m".repeat(225))),
+                        ProblemId.CONFIG_WARNING.problem("n".repeat(32), "m".repeat(225), "")),
                 "t".repeat(225),
                 Optional.empty()));
         all.add(heartbeat());

@@ -19,7 +19,7 @@ public final class StatusExamples {
 
     /** Returns such a node with degradations. */
     public static NodeStatus node(
-            String name, NodeKind kind, Role role, boolean hot, boolean reachable, List<Degradation> degradations) {
+            String name, NodeKind kind, Role role, boolean hot, boolean reachable, List<Problem> degradations) {
         Optional<Long> none = Optional.empty();
         return new NodeStatus(
                 name,

@@ -71,7 +71,7 @@ final class StatusTest {
                         "only 1 of 3 nodes are reachable",
                         4,
                         List.of(LEADER, STANDBY),
-                        List.of(new Problem(ProblemId.CONFIG_DRIFT, "mfsexports.cfg differs between m1 and m2")))
+                        List.of(ProblemId.CONFIG_DRIFT.problem("mfsexports.cfg differs between m1 and m2")))
                 .withLastTakeover(Optional.of(TAKEOVER));
     }
 
