@@ -85,7 +85,7 @@ public final class StatusText {
                     .or(() -> status.recovery().flatMap(RecoveryStatus::appends))
                     .ifPresent(appends -> appends.warnings().stream()
                             .filter(line -> status.problems().stream()
-                                    .noneMatch(each -> each.message().endsWith(line)))
+                                    .noneMatch(each -> each.summary().endsWith(line)))
                             .forEach(line -> lines.add("  " + style.warning(line))));
         });
         if (!status.problems().isEmpty()) {

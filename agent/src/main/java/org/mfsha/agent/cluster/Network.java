@@ -226,22 +226,19 @@ public final class Network implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
-            problems.add(ProblemId.ADDRESSES_CHANGED.problem(
-                    "this node's addresses changed to " + cluster.self()
-                            + ", but its agent still listens on the old ones: run "
-                            + "`mfsha step-down && systemctl restart mfsha`"));
+            problems.add(ProblemId.ADDRESSES_CHANGED.local(
+                    "its addresses changed to " + cluster.self()
+                            + ", but its agent still listens on the old ones", "run `mfsha step-down && systemctl restart mfsha`"));
         }
         if (keys.all().size() > 1) {
-            problems.add(ProblemId.KEY_ROTATION_UNFINISHED.problem(
-                    "this node still accepts the old cluster key: run `mfsha rotate-key finish`"));
+            problems.add(ProblemId.KEY_ROTATION_UNFINISHED.local(
+                    "the node still accepts the old cluster key", "run `mfsha rotate-key finish`"));
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
-                problems.add(ProblemId.LINK_FAILED.problem(
-                        name + " is unreachable at "
+                problems.add(ProblemId.LINK_FAILED.problem(name, name + " is unreachable at "
                                 + Addresses.format(link.remote().getAddress())
-                                + " but reachable through another network: check cables, "
-                                + "switches and firewalls between that address and "
+                                + " but reachable through another network", "check cables, switches and firewalls between that address and "
                                 + Addresses.format(link.local().getAddress())));
             }
         });

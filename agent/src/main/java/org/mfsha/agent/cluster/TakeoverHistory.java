@@ -255,7 +255,7 @@ public final class TakeoverHistory {
                         .reverted()
                         .filter(chunks ->
                                 chunks.mayLackWrites() && chunks.lastAt().isAfter(since))
-                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(chunks.warning(takeover.leader())))
+                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(Problem.CLUSTER, chunks.warning(takeover.leader()), "check these files, or restore them from a backup"))
                         .stream())
                 .toList();
     }

@@ -19,6 +19,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
@@ -48,9 +50,10 @@ public final class GuardedMaster implements AutoCloseable {
      */
     private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
 
-    private static final String ADDRESS_MISSING_MESSAGE =
-            "this host has lost its node address or could not restore the virtual IP; mfsmaster is suspended"
-                    + " until both addresses are present (check with `ip address`)";
+    private static final Problem ADDRESS_MISSING = ProblemId.ADDRESS_MISSING.local(
+"the host has lost its node address or could not restore the virtual IP",
+"mfsmaster is suspended until both addresses are present",
+"check with `ip address`, and restore the host's own address");
 
     /**
      * The log needs a size limit: with -f, mfsmaster copies every syslog message to its standard error for as long as
@@ -111,12 +114,14 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer;
     }
 
-    /** Returns a message for the operator if the interposer is inactive. */
-    public Optional<String> interposerProblem() {
+    /** Returns a problem if the interposer is inactive. */
+    public Optional<Problem> interposerProblem() {
         return interposer
                 .problem()
-                .map(reason -> "the interposer is inactive, so mfsmaster's replies cannot be held: " + reason
-                        + ", and restart the agent");
+                .map(reason -> ProblemId.INTERPOSER_INACTIVE.local(
+"the interposer is inactive, so mfsmaster's replies cannot be held",
+reason,
+"correct that, and restart the agent"));
     }
 
     /** Waits until mfsmaster has been started and returns its process id. */
@@ -192,11 +197,11 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
-     * Returns a message for the operator if mfsmaster is suspended because the node address or the virtual IP is
+     * Returns a problem if mfsmaster is suspended because the node address or the virtual IP is
      * missing.
      */
-    public Optional<String> problem() {
-        return addressMissing ? Optional.of(ADDRESS_MISSING_MESSAGE) : Optional.empty();
+    public Optional<Problem> problem() {
+        return addressMissing ? Optional.of(ADDRESS_MISSING) : Optional.empty();
     }
 
     /** Sets the listener that runs when the guard has suspended mfsmaster because the lease expired. */
@@ -378,7 +383,7 @@ public final class GuardedMaster implements AutoCloseable {
                     case "error" -> onError(line);
                     case "address-missing" -> {
                         addressMissing = true;
-                        LOG.log(Level.ERROR, ADDRESS_MISSING_MESSAGE);
+                        LOG.log(Level.ERROR, ADDRESS_MISSING.message());
                     }
                     case "address-restored" -> {
                         addressMissing = false;

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.MasterProgram.BinaryStamp;
 import org.mfsha.agent.workers.Failures;
@@ -57,17 +59,20 @@ public final class InterposerVerdict {
         try {
             failure = selfTest.run();
             // Only a pass ends the report, because an mfsmaster already runs with the library that has just failed.
-            pending = pending.flatMap(_ -> failure).map(found -> found.cause() + "; restart the agent");
+            pending = pending.flatMap(_ -> failure).map(found -> found.cause());
         } catch (IOException e) {
             if (!needsRepetition()) {
                 pending = Optional.of(Failures.message(e));
-                LOG.log(Level.WARNING, "{0}", problem().orElseThrow());
+                LOG.log(Level.WARNING, "{0}", problem().orElseThrow().message());
             }
         }
     }
 
-    /** Returns a message for the operator if the library is in use without a passed self-test. Does not block. */
-    public Optional<String> problem() {
-        return pending.map(reason -> "could not verify that the interposer holds mfsmaster's replies: " + reason);
+    /** Returns a problem if the library is in use without a passed self-test. Does not block. */
+    public Optional<Problem> problem() {
+        return pending.map(reason -> ProblemId.INTERPOSER_UNVERIFIED.local(
+"could not verify that the interposer holds mfsmaster's replies",
+reason,
+"correct that, and restart the agent if the problem remains"));
     }
 }

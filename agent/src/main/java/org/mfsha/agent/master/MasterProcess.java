@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.ProcessState;
@@ -92,7 +94,7 @@ public final class MasterProcess {
      *
      * @return the difference and its remedy, or empty if the process listens on all the expected ports
      */
-    public Optional<String> portMismatch(MasterPorts expected) throws IOException {
+    public Optional<Problem> portMismatch(MasterPorts expected) throws IOException {
         Set<Integer> actual = Listeners.tcpPortsOf(pid());
         if (actual.containsAll(expected.all())) {
             return Optional.empty();
@@ -100,9 +102,8 @@ public final class MasterProcess {
         String remedy = actual.isEmpty()
                 ? "wait until it has loaded its metadata"
                 : "set its real ports in mfsmaster.cfg on every candidate, and restart the agents that are running";
-        return Optional.of("the unmanaged mfsmaster (pid " + pid() + ") listens on "
-                + (actual.isEmpty() ? "no port" : "the ports " + actual) + ", but mfsha would use " + expected + ": "
-                + remedy);
+        return Optional.of(ProblemId.CONFIG_ERROR.local("the unmanaged mfsmaster (pid " + pid() + ") listens on "
+                + (actual.isEmpty() ? "no port" : "the ports " + actual) + ", but mfsha would use " + expected , remedy));
     }
 
     /** Prepares for {@link #kill} by finding the child processes, which is slow. */

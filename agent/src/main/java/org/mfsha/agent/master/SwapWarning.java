@@ -3,6 +3,8 @@ package org.mfsha.agent.master;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /** Warns if so much of a standby's mfsmaster is in swap space that reading it back would prolong a takeover. */
 public final class SwapWarning {
@@ -15,18 +17,19 @@ public final class SwapWarning {
     private SwapWarning() {}
 
     /**
-     * Returns a message for the operator if more than 32 MiB of the process are swapped out.
+     * Returns a problem if more than 32 MiB of the process are swapped out.
      *
      * @param proc the mount point of procfs, normally {@code /proc}
      * @throws IOException if the status of the process cannot be read, for example because it has exited
      */
-    public static Optional<String> forStandby(long pid, Path proc) throws IOException {
+    public static Optional<Problem> forStandby(long pid, Path proc) throws IOException {
         long swapped = ProcMemory.ofProcess(proc, pid, "VmSwap:");
         if (swapped <= MAX_SWAPPED_BYTES) {
             return Optional.empty();
         }
-        return Optional.of((swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would"
-                + " stall clients for longer: set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the"
-                + " agent");
+        return Optional.of(ProblemId.STANDBY_SWAPPED.local(
+(swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would"
+ + " stall clients for longer",
+"set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the agent"));
     }
 }

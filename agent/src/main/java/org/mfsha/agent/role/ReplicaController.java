@@ -154,6 +154,8 @@ public final class ReplicaController
                 builder,
                 readiness,
                 () -> cluster.view().synchronousNodes().contains(self()));
+        cluster.problems().register(report::standbyProblems);
+        cluster.problems().registerSingle(host.launcher().interposerVerdict()::problem);
     }
 
     /** Returns the rate limit that all of this node's checkpoint downloads share. */

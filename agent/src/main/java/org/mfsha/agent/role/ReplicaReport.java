@@ -4,14 +4,13 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.master.SwapWarning;
 import org.mfsha.agent.master.standby.Standby;
@@ -154,33 +153,12 @@ public final class ReplicaReport {
                 .orElse("");
     }
 
-    /**
-     * Returns the current problems of the serving master, or on a standby those that would affect clients after a
-     * takeover.
-     */
-    public List<Problem> problems() {
-        ReplicaState state = lifecycle.state();
-        List<Problem> problems = new ArrayList<>();
-        state.ifServing().map(ActiveMaster::problems).ifPresent(problems::addAll);
-        state.ifHot().ifPresent(standby -> {
-            standby.problem()
-                    .map(ProblemId.STANDBY_TRACKING_INCOMPLETE::problem)
-                    .ifPresent(problems::add);
-            swapProblem(standby).map(ProblemId.STANDBY_SWAPPED::problem).ifPresent(problems::add);
-            standby.master()
-                    .interposerProblem()
-                    .map(ProblemId.INTERPOSER_INACTIVE::problem)
-                    .ifPresent(problems::add);
-        });
-        host.launcher()
-                .interposerVerdict()
-                .problem()
-                .map(ProblemId.CHECK_FAILED::problem)
-                .ifPresent(problems::add);
-        return problems;
-    }
+    /** Returns the problems of the loaded standby that would affect clients after a takeover. */
+List<Problem> standbyProblems() {
+return lifecycle.state().ifHot().stream().flatMap(standby -> Stream.of(standby.problem(), swapProblem(standby), standby.master().interposerProblem())).flatMap(Optional::stream).toList();
+}
 
-    private static Optional<String> swapProblem(Standby standby) {
+private static Optional<Problem> swapProblem(Standby standby) {
         try {
             return SwapWarning.forStandby(standby.pid(), Path.of("/proc"));
         } catch (IOException _) {

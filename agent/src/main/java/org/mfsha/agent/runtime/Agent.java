@@ -35,7 +35,6 @@ import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.rpc.ControlServer;
-import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
@@ -148,7 +147,7 @@ public final class Agent implements AutoCloseable {
                 failed);
 
         this.readiness = new ReadinessMonitor(
-                cluster, new SettingsSync(cluster, this::reconfigure, this::nodeProblems), disk::writeTime);
+                cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
         Optional<Candidate> candidate = Optional.empty();
         if (config.cluster().self().kind().hasReplica()) {
             Config current = members.config(); // The membership in the file may be outdated.
@@ -330,20 +329,17 @@ public final class Agent implements AutoCloseable {
         web.reconfigure(changed);
     }
 
-    private List<Problem> nodeProblems() {
-        return node.problems();
-    }
-
     private void registerProblemSources(ProblemRegistry registry) {
-        registry.register(node::problems);
+        registry.register(new ConfigFileChecks(cluster.members()::config, Path.of("/")));
+        registry.register(() -> ProblemCollector.rejectedPeers(
+                cluster.network().health().rejectedPeers(), cluster.members().cluster()));
         registry.register(cluster.network()::problems);
         registry.register(cluster.members()::problems);
         registry.register(web::problems);
         registry.register(() -> dispatcher
                 .voters()
                 .problems(cluster.members().cluster(), cluster.view().get().voterState()));
-        registry.register(() -> readiness.problems().toList());
-        registry.register(() -> disk.problems().toList());
+        registry.register(disk::problems);
         registry.registerSingle(failures::problem);
         registry.registerSingle(upgradeDetector::problem);
     }

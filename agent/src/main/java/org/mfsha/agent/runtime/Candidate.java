@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookVariable;
 import org.mfsha.agent.admin.operations.AdoptOperation;
@@ -35,6 +34,7 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamServer;
@@ -146,6 +146,15 @@ final class Candidate implements LocalNode {
                 Optional.of(maintenance),
                 dissolution::blocker,
                 cluster.history());
+        registerProblemSources(cluster.problems());
+    }
+
+    private void registerProblemSources(ProblemRegistry registry) {
+        registry.register(configSync::problems, verifyService::problems, archiveService::problems, hooks::problems);
+        registry.register(this::rejectedPeers);
+        registry.registerSingle(virtualIpMonitor::problem);
+        registry.registerSingle(unmanagedMaster::problem);
+        registry.registerSingle(outdatedFiles::problem);
     }
 
     private List<Condition> conditions() {
@@ -292,24 +301,11 @@ final class Candidate implements LocalNode {
         return unmanagedMaster;
     }
 
-    @Override
-    public List<Problem> problems() {
+    private List<Problem> rejectedPeers() {
         List<RejectedPeer> rejected = requestServers.stream()
                 .flatMap(server -> server.rejectedPeers().stream())
                 .toList();
-        return Stream.of(
-                        virtualIpMonitor.problem().stream().toList(),
-                        configSync.problems(),
-                        unmanagedMaster.problem().stream().toList(),
-                        replica.report().problems(),
-                        verifyService.problems(),
-                        archiveService.problems(),
-                        outdatedFiles.problem().stream().toList(),
-                        ProblemCollector.rejectedPeers(
-                                rejected, cluster.members().cluster()),
-                        hooks.problems())
-                .flatMap(List::stream)
-                .toList();
+        return ProblemCollector.rejectedPeers(rejected, cluster.members().cluster());
     }
 
     @Override

@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
@@ -70,17 +70,16 @@ final class DiskMonitor {
         long now = System.nanoTime();
         OptionalLong since = writingSince;
         return since.isPresent() && now - since.getAsLong() > writeTimeout.toNanos()
-                ? Optional.of(ProblemId.DISK_FAILED.problem(
-                        "a write to this node's disk has been blocked for "
+                ? Optional.of(ProblemId.DISK_FAILED.local(
+                        "a write to its disk has been blocked for "
                                 + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
-                                + " s, so the node can neither vote nor take over: "
-                                + "check the storage that holds DATA_PATH"))
+                                + " s, so the node can neither vote nor take over", "check the storage that holds DATA_PATH"))
                 : problem;
     }
 
     /** Returns the current disk problem, or otherwise the warning about low disk space, if any. */
-    Stream<Problem> problems() {
-        return problem().or(() -> warning).stream();
+    List<Problem> problems() {
+        return problem().or(() -> warning).stream().toList();
     }
 
     /** Returns how long the writer may wait before the next write, even if it has nothing new to persist. */
@@ -103,9 +102,9 @@ final class DiskMonitor {
             if (problem.isEmpty()) {
                 LOG.log(Level.ERROR, "could not write to DATA_PATH", e);
             }
-            problem = Optional.of(ProblemId.DISK_FAILED.problem(
-                    "this node could not write to its disk (" + e.getMessage()
-                            + "), so its agent will exit when it has to vote: make DATA_PATH writable"));
+            problem = Optional.of(ProblemId.DISK_FAILED.local(
+                    "could not write to its disk (" + e.getMessage()
+                            + "), so its agent will exit when it has to vote", "make DATA_PATH writable"));
         } finally {
             writingSince = OptionalLong.empty();
         }
@@ -133,8 +132,8 @@ final class DiskMonitor {
     static Optional<Problem> lowDisk(Path dataPath, long freeBytes) {
         return freeBytes >= LOW_DISK_BYTES
                 ? Optional.empty()
-                : Optional.of(ProblemId.DISK_SPACE_LOW.problem(
+                : Optional.of(ProblemId.DISK_SPACE_LOW.local(
                         "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
-                                + ": free some space, or this node will soon be unable to act as standby or leader"));
+                                , "free some space, or the node will soon be unable to act as standby or leader"));
     }
 }

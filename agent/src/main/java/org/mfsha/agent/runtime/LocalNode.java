@@ -16,7 +16,6 @@ import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
-import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.role.ReplicaReport;
@@ -59,11 +58,6 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
 
     /** Applies a membership change. */
     default void membersChanged(Config changed) {}
-
-    /** Returns the problems of this node's own components. */
-    default List<Problem> problems() {
-        return List.of();
-    }
 
     @Override
     default String notReadyReason() {

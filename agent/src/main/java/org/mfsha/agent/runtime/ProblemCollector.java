@@ -1,18 +1,11 @@
 package org.mfsha.agent.runtime;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.admin.doctor.Check;
-import org.mfsha.agent.admin.doctor.ConfigurationCheck;
-import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
-import org.mfsha.agent.admin.doctor.MasterConfigCheck;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.AppendOutcome;
@@ -24,16 +17,12 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
-import org.mfsha.agent.cluster.transport.TransportHealth;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ConfigProblem;
-import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.core.replica.Eligibility.Reason;
 
-/** Collects the problems that need the operator's attention and that no single component reports. */
+/** Derives problems from the state of the whole cluster, which no single component reports. */
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
@@ -43,73 +32,19 @@ final class ProblemCollector {
      */
     private static final long LOSS_REPORT_MILLIS = Duration.ofDays(7).toMillis();
 
-    private final Supplier<Config> currentConfig;
-    private final Supplier<TransportHealth> transport;
-    private final Supplier<List<ConfigProblem>> warnings;
-    private final Supplier<Check> emergencySaves;
-
-    /**
-     * Caches a result for one minute, or until the configuration or its file changes. The problems are requested every
-     * second, and the checked directories can be very large.
-     */
-    private final class CachingSupplier<T> implements Supplier<T> {
-        private record Input(Config config, long fileModifiedMillis) {}
-
-        private final Function<Config, T> source;
-        private Optional<Input> input = Optional.empty();
-        private Optional<T> cached = Optional.empty();
-        private long atNanos;
-
-        CachingSupplier(Function<Config, T> source) {
-            this.source = source;
-        }
-
-        @Override
-        public synchronized T get() {
-            long now = System.nanoTime();
-            Config config = currentConfig.get();
-            var current = Optional.of(
-                    new Input(config, config.source().file().toFile().lastModified()));
-            if (!input.equals(current) || now - atNanos >= RECENT_NANOS) {
-                cached = Optional.of(source.apply(config));
-                input = current;
-                atNanos = now;
-            }
-            return cached.orElseThrow();
-        }
-    }
-
-    /** @param root the root directory of the host's file system */
-    ProblemCollector(Supplier<Config> currentConfig, Supplier<TransportHealth> transport, Path root) {
-        this.currentConfig = currentConfig;
-        this.transport = transport;
-        this.warnings = new CachingSupplier<>(config -> new ConfigReader().recheck(config));
-        this.emergencySaves = new CachingSupplier<>(
-                config -> EmergencySavesCheck.of(root, config.master().cfg()));
-    }
+    private ProblemCollector() {}
 
     /**
      * Returns the current problems.
      *
      * @param mismatchedPeers the nodes whose settings hash differs from this node's
      */
-    List<Problem> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
-        Config config = currentConfig.get();
+    static List<Problem> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
         List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
             problems.add(ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
-                    peer + " and this node ignore each other in elections because their "
-                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ: make the settings "
-                            + "identical and restart that node's agent"));
-        }
-        warnings.get()
-                .forEach(warning ->
-                        problems.add(ConfigurationCheck.finding(warning)));
-        if (config.cluster().self().kind().hasReplica()) {
-            Check masterConfig = MasterConfigCheck.of(
-                    config.master(), config.cluster().self().masterAddress());
-            masterConfig.findings().forEach(finding -> problems.add(finding));
-            emergencySaves.get().findings().forEach(finding -> problems.add(finding));
+                    peer, peer + " and this node ignore each other in elections because their "
+                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ", "make the settings identical and restart that node's agent"));
         }
         Optional<String> leader = StatusCollector.leader(nodes);
         for (NodeStatus node : nodes) {
@@ -122,23 +57,22 @@ final class ProblemCollector {
         VersionsCheck.of(leader, nodes, Map.of())
                 .nextStep()
                 .ifPresent(problems::add);
-        rejectedPeers(transport.get().rejectedPeers(), config.cluster()).forEach(problems::add);
         lastTakeover
                 .filter(takeover ->
                         System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
                 .flatMap(TakeoverRecord::appends)
                 .flatMap(AppendOutcome::fileWarning)
                 .ifPresent(warning ->
-                        problems.add(ProblemId.APPENDS_AT_RISK.problem("after the latest takeover, " + warning)));
+                        problems.add(ProblemId.APPENDS_AT_RISK.problem(Problem.CLUSTER, "after the latest takeover, " + warning, "end any mfsmount that is still cut off with `kill -9`, and check these files")));
         lastTakeover
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
                         && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
+                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(Problem.CLUSTER,
                         takeover.lostCount()
                                 + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
                                 + " lost in the takeover of epoch "
-                                + takeover.epoch() + ": run `mfsha history --lost " + takeover.epoch()
+                                + takeover.epoch() , "run `mfsha history --lost " + takeover.epoch()
                                 + "` for details")));
         return List.copyOf(problems);
     }
@@ -153,49 +87,47 @@ final class ProblemCollector {
 
     private static Problem describe(RejectedPeer peer, ClusterConfig cluster) {
         String source = Addresses.format(peer.source());
+String subject = cluster.nodes().stream().filter(node -> node.hasAddress(peer.source())).findFirst().map(node -> node.name()).orElse(source);
         if (peer.reason() != DropReason.UNDECRYPTABLE) {
             return ProblemId.NO_VOTER_STATE.problem(
-                    "ignoring messages from " + source + " (" + peer.count()
+                    subject, "ignoring messages from " + source + " (" + peer.count()
                             + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
-                            + " has lost its promises, or another agent uses the same node name. See "
+                            + " has lost its promises, or another agent uses the same node name", "see "
                             + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         if (cluster.hasNodeAt(peer.source())) {
             return ProblemId.KEY_MISMATCH.problem(
-                    "could not decrypt messages from " + source + " (" + peer.count()
-                            + " so far): copy the cluster's key file to that node");
+                    subject, "could not decrypt messages from " + source + " (" + peer.count()
+                            + " so far)", "copy the cluster's key file to that node");
         }
         return ProblemId.KEY_MISMATCH.problem(
-                source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
-                        + " so far): restrict access to AGENT_PORT to the cluster nodes");
+                subject, source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
+                        + " so far)", "restrict access to AGENT_PORT to the cluster nodes");
     }
 
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
         if (!node.reachable()) {
             problems.add(ProblemId.NODE_UNREACHABLE.problem(
-                    node.name() + " is not reachable: check that its agent is running (`systemctl status "
-                            + "mfsha` on that node), that its network is up, and that AGENT_PORT is "
-                            + "open in all firewalls"));
+                    node.name(), node.name() + " is not reachable", "check that its agent is running (`systemctl status mfsha` on that node), that its network is up,"
+ + " and that AGENT_PORT is open in all firewalls"));
         }
         if (node.role() == Role.SUPERSEDED) {
-            problems.add(ProblemId.NODE_SUPERSEDED.problem(
+            problems.add(ProblemId.NODE_SUPERSEDED.problem(node.name(),
                     node.name()
-                            + " can no longer vote or serve, because a new cluster was forced without it:"
-                            + " see " + Guide.SECOND_SITE.section("When the old site returns")));
+                            + " can no longer vote or serve, because a new cluster was forced without it", "see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
         for (Problem degradation : node.degradations()) {
-            ProblemId id = degradation.id().onNode(isLeader);
-            problems.add(id.problem(node.name() + " is degraded: " + degradation.text()));
+            problems.add(degradation.withId(degradation.id().onNode(isLeader)));
         }
         if (node.reachable()) {
             node.notReadyReason()
-                    .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
-                            node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason))
+                    .map(reason -> ProblemId.STANDBY_NOT_READY.problem(node.name(),
+                            node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason, "if this persists, read `journalctl -u mfsha` on " + node.name()))
                     .ifPresent(problems::add);
         }
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
-            problems.add(ProblemId.REPLICATION_LAG.problem(
-                    node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader"));
+            problems.add(ProblemId.REPLICATION_LAG.problem(node.name(),
+                    node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader", "if this persists, check its network, disk and CPU load"));
         }
     }
 

@@ -1,6 +1,5 @@
 package org.mfsha.agent.runtime;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -61,7 +60,6 @@ final class StatusCollector {
     private final HealthTable health;
     private final LocalNode localNode;
     private final CurrentView view;
-    private final ProblemCollector problems;
     private final TakeoverHistory history;
     private final PauseTracker pauses;
     private final Supplier<List<Problem>> localProblems;
@@ -79,7 +77,6 @@ final class StatusCollector {
         this.health = cluster.health();
         this.localNode = localNode;
         this.view = cluster.view();
-        this.problems = new ProblemCollector(members::config, cluster.network()::health, Path.of("/"));
         this.history = cluster.history();
         this.pauses = pauses;
         this.localProblems = localProblems;
@@ -226,7 +223,7 @@ final class StatusCollector {
                 peers.mismatchedPeers().stream().map(NodeId::name).toList();
         List<Problem> all = new ArrayList<>();
         pauses.problem().ifPresent(all::add);
-        all.addAll(problems.list(nodes, mismatchedPeers, history.last()));
+        all.addAll(ProblemCollector.list(nodes, mismatchedPeers, history.last()));
         health.current().forEach((node, report) -> {
             if (!report.termination().isEmpty()) {
                 all.add(ProblemId.MASTER_TERMINATED.problem(node + ": " + report.termination()));

@@ -33,10 +33,10 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
         Throwable failure = optional ? requireNonNull(thrown.getCause()) : thrown;
         boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
         try {
-            problem = Optional.of(ProblemId.TASK_FAILED.problem(
-                    "internal error in thread " + thread.getName() + " ("
-                            + failure.getClass().getSimpleName()
-                            + "): report it with this agent's log, and restart the agent"));
+            problem = Optional.of(ProblemId.INTERNAL_ERROR.local(
+"internal error in thread " + thread.getName() + " (" + failure.getClass().getSimpleName() + ")",
+"the protection that this thread provides may have ended",
+"report it with the agent's log, and restart the agent"));
             LOG.log(
                     Level.ERROR,
                     "internal error in thread " + thread.getName() + (fatal ? "; the agent exits" : ""),

@@ -14,9 +14,8 @@ import org.mfsha.agent.cluster.status.ProblemId;
  * and the operator has to be notified.
  */
 final class UpgradeDetector {
-    private static final Problem REPLACED = ProblemId.AGENT_OUTDATED.problem(
-            "the mfsha installation has changed, but this agent still runs the old "
-                    + "version: restart it with `mfsha step-down && systemctl restart mfsha`");
+    private static final Problem REPLACED = ProblemId.AGENT_OUTDATED.local(
+            "the mfsha installation has changed, but the agent still runs the old version", "restart it with `mfsha step-down && systemctl restart mfsha`");
 
     private final Optional<Path> markerFile;
     private final String identity;

@@ -16,6 +16,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.serving.proxy.Recovery.FormerPeers;
@@ -199,6 +201,11 @@ final class AbsentPeers implements LeaderTask {
                 absent.removeAll(Set.copyOf(peers));
             }
         });
+    }
+
+    @Override
+    public List<Problem> problems() {
+        return problem.map(ProblemId.HOSTS_NOT_RECONNECTED::problem).stream().toList();
     }
 
     Optional<String> problem() {

@@ -20,6 +20,7 @@ import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemSource;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -94,7 +95,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final LateAnnouncements announcements;
     private final RevertedChunkReporter reverted;
     private final LostReplies lostReplies = new LostReplies();
-    private volatile Optional<String> lostRepliesProblem = Optional.empty();
+    private volatile Optional<Problem> lostRepliesProblem = Optional.empty();
     private volatile Lineage lineage;
     private volatile Optional<Position> drainedAt = Optional.empty();
 
@@ -197,6 +198,7 @@ public final class ActiveMaster implements AutoCloseable {
         var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, context, closed);
         active.undrain(); // The takeover tried to unblock clients only once; this retries.
         active.leadership.start();
+        active.registerProblemSources();
         recovery.watchHeldReplies(active.sync::heldSinceNanos);
         return active;
     }
@@ -239,11 +241,14 @@ public final class ActiveMaster implements AutoCloseable {
 
     private void reportLostReplies() {
         String effect = "replies were lost while mfsmaster could not send, so some writes may wait for two minutes";
-        boolean hung = health.toleratedHang().isPresent();
+        boolean hung = health.isHangTolerated();
         lostRepliesProblem = lostReplies.needsRecovery(master().interposer().observe(), hung, BootClock.nanos())
                 ? cluster.stepDown()
                         .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
-                        .map(refusal -> effect + "; a switchover would end that, but " + refusal)
+                        .map(refusal -> ProblemId.REPLIES_LOST.local(
+effect,
+"a switchover would end that, but " + refusal,
+"restore a standby, or wait"))
                 : Optional.empty();
     }
 
@@ -430,7 +435,7 @@ public final class ActiveMaster implements AutoCloseable {
      * @param mayContinue polled every second; the wait ends when it returns false
      */
     public void saveAndExit(BooleanSupplier mayContinue) throws InterruptedException {
-        if (health.problem().isPresent() || health.toleratedHang().isPresent()) {
+        if (!health.problems().isEmpty()) {
             return;
         }
         wasAskedToSave = true;
@@ -469,7 +474,7 @@ public final class ActiveMaster implements AutoCloseable {
         if (!hasExited
                 || wasAskedToSave
                 || tailer.isFileIncomplete()
-                || reserve.problem().isPresent()
+                || !reserve.problems().isEmpty()
                 || leaderLog.problem().isPresent()) {
             return Optional.empty();
         }
@@ -482,33 +487,27 @@ public final class ActiveMaster implements AutoCloseable {
         }
     }
 
-    /** Returns the current problems that need an operator's attention. */
-    public List<Problem> problems() {
-        return Stream.of(
-                        retries.problems().stream(),
-                        recovery.proxyProblem().stream(),
-                        chunks.problems(),
-                        recovery.registrationProblem().stream(),
-                        absentPeers.problem().stream().map(ProblemId.HOSTS_NOT_RECONNECTED::problem),
-                        leaderLog.problem().stream().map(ProblemId.TASK_FAILED::problem),
-                        reserve.problem().stream().map(ProblemId.LEADER_DISK_FULL::problem),
-                        master().problem().stream().map(ProblemId.ADDRESS_MISSING::problem),
-                        health.problem().stream().map(ProblemId.MASTER_BUSY::problem),
-                        health.toleratedHang().stream().map(ProblemId.MASTER_HUNG::problem),
-                        connections.problems(),
-                        lostRepliesProblem.stream().map(ProblemId.REPLIES_LOST::problem),
-                        sync.problem(BootClock.nanos()).stream().map(ProblemId.CLIENTS_BLOCKED::problem),
-                        sync.slowStandbys().stream().map(ProblemId.REPLICATION_LAG::problem),
-                        master().interposerProblem().stream().map(ProblemId.INTERPOSER_INACTIVE::problem),
-                        syncFailure().stream().map(ProblemId.SYNCHRONOUS_FAILED::problem))
-                .flatMap(problems -> problems)
-                .toList();
+    /** The tasks are registered in any case. The other sources are the components that have no thread of their own. */
+    private void registerProblemSources() {
+        leadership.register(
+                cluster.problems(),
+                retries::problems,
+                sync::slowStandbys,
+                ProblemSource.of(() -> sync.problem(BootClock.nanos())),
+                ProblemSource.of(this::syncFailure),
+                ProblemSource.of(() -> lostRepliesProblem),
+                ProblemSource.of(recovery::proxyProblem),
+                ProblemSource.of(recovery::registrationProblem),
+                ProblemSource.of(leaderLog::problem),
+                ProblemSource.of(master()::problem),
+                ProblemSource.of(master()::interposerProblem));
     }
 
-    private Optional<String> syncFailure() {
+    private Optional<Problem> syncFailure() {
         return sync.needsAcks() && master().interposer().problem().isPresent()
-                ? Optional.of("the leader replicates asynchronously, because its interposer is inactive: run `mfsha"
-                        + " switchover` to a node whose interposer is active")
+                ? Optional.of(ProblemId.SYNCHRONOUS_FAILED.local(
+                        "the leader replicates asynchronously, because its interposer is inactive",
+                        "run `mfsha switchover` to a node whose interposer is active"))
                 : Optional.empty();
     }
 

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.Standby;
@@ -112,7 +113,7 @@ public final class Adoption {
      */
     private Result drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
-        Optional<String> mismatch = master.portMismatch(virtualIp.ports());
+        Optional<String> mismatch = master.portMismatch(virtualIp.ports()).map(Problem::message);
         if (mismatch.isPresent()) {
             throw new IOException(mismatch.get());
         }

@@ -114,8 +114,10 @@ final class ChunkMonitor implements LeaderTask {
                 jobsEnabled = true;
                 LOG.log(Level.INFO, "chunk replication is enabled");
             } catch (IOException e) {
-                found.add(ProblemId.TASK_FAILED.problem(
-                        "could not enable chunk replication, retrying: " + e.getMessage()));
+                found.add(ProblemId.CHUNK_REPAIR_DISABLED.local(
+                        "could not enable chunk replication, so MooseFS does not replace lost copies",
+                        Failures.message(e),
+                        "make DATA_PATH writable, or run `mfsha switchover`"));
             }
         }
         found.stream()
@@ -199,7 +201,8 @@ final class ChunkMonitor implements LeaderTask {
     }
 
     /** Returns the problems that the latest poll has found. */
-    List<Problem> problems() {
+    @Override
+    public List<Problem> problems() {
         return problems;
     }
 }

@@ -4,10 +4,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -67,10 +64,5 @@ record ChunkTasks(
     @Override
     public void onRegistered() {
         monitor.onRegistered();
-    }
-
-    Stream<Problem> problems() {
-        return Stream.concat(
-                verifier.problem().stream().map(ProblemId.DELETIONS_UNVERIFIED::problem), monitor.problems().stream());
     }
 }

@@ -6,6 +6,8 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 
@@ -29,7 +31,7 @@ final class ChunkserverWatch {
 
     private final Source source;
     private long connectedAtNanos;
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
 
     ChunkserverWatch(Source source, long nowNanos) {
         this.source = source;
@@ -50,7 +52,7 @@ final class ChunkserverWatch {
         problem = nowNanos - connectedAtNanos < GRACE_NANOS ? Optional.empty() : confirm(nowNanos);
     }
 
-    private Optional<String> confirm(long nowNanos) {
+    private Optional<Problem> confirm(long nowNanos) {
         List<Chunkserver> known;
         try {
             known = source.list().servers();
@@ -64,12 +66,14 @@ final class ChunkserverWatch {
             connectedAtNanos = nowNanos;
             return Optional.empty();
         }
-        return Optional.of("no chunkserver is connected to mfsmaster, so clients can neither read nor write files:"
-                + " check that the chunkservers are running, and that they can reach the virtual IP");
+        return Optional.of(ProblemId.NO_CHUNKSERVERS.problem(
+Problem.CLUSTER,
+"no chunkserver is connected to mfsmaster, so clients can neither read nor write files",
+"check that the chunkservers are running, and that they can reach the virtual IP"));
     }
 
-    /** Returns a message for the operator while no chunkserver is connected. */
-    Optional<String> problem() {
+    /** Returns a problem while no chunkserver is connected. */
+    Optional<Problem> problem() {
         return problem;
     }
 }

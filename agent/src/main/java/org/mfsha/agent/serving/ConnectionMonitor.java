@@ -70,7 +70,7 @@ final class ConnectionMonitor implements LeaderTask {
     private List<ClientConnection> broadcast = List.of();
     private List<ClientConnection> resetsSuppressedTo = List.of();
     private Optional<Long> isolatedSince = Optional.empty();
-    private volatile Optional<String> switchoverProblem = Optional.empty();
+    private volatile Optional<Problem> switchoverProblem = Optional.empty();
 
     ConnectionMonitor(
             Cluster cluster,
@@ -93,11 +93,10 @@ final class ConnectionMonitor implements LeaderTask {
      * Returns the outages that this monitor has found and that no switchover is ending: the leader is isolated without
      * a successor, or no chunkserver is connected.
      */
-    Stream<Problem> problems() {
-        return Stream.concat(
-                switchoverProblem.stream().map(ProblemId.LEADER_ISOLATED::problem),
-                chunkservers.problem().stream().map(ProblemId.NO_CHUNKSERVERS::problem));
-    }
+    @Override
+public List<Problem> problems() {
+return Stream.concat(switchoverProblem.stream(), chunkservers.problem().stream()).toList();
+}
 
     /** Requests mfsmaster's list of chunkservers. May be called by any thread. */
     ChunkserverList listChunkservers() throws IOException {
@@ -148,12 +147,15 @@ final class ConnectionMonitor implements LeaderTask {
         long now = BootClock.nanos();
         isolatedSince = reason.flatMap(_ -> isolatedSince.or(() -> Optional.of(now)));
         Duration lasted = Duration.ofNanos(now - isolatedSince.orElse(now));
-        Optional<String> problem = reason.flatMap(cause -> cluster.stepDown()
+        Optional<Problem> problem = reason.flatMap(cause -> cluster.stepDown()
                 .reportImpaired(Cause.ISOLATED, Optional.empty(), lasted, cause)
                 .filter(refusal -> !refusal.isEmpty() && lasted.compareTo(MIN_REPORTED_ISOLATION) >= 0)
-                .map(refusal -> cause + "; no other node can take over: " + refusal));
+                .map(refusal -> ProblemId.LEADER_ISOLATED.local(
+cause + "; no other node can take over",
+refusal,
+"repair the leader's network, or make a standby ready")));
         if (switchoverProblem.isEmpty()) {
-            problem.ifPresent(message -> LOG.log(Level.ERROR, message));
+            problem.ifPresent(found -> LOG.log(Level.ERROR, found.message()));
         }
         switchoverProblem = problem;
     }

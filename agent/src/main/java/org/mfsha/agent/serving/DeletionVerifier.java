@@ -13,6 +13,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
@@ -175,9 +177,15 @@ final class DeletionVerifier implements LeaderTask {
     }
 
     /**
-     * Returns a message for the operator if the interrupted deletions of connected chunkservers could not be verified.
+     * Returns a problem if the interrupted deletions of connected chunkservers could not be verified.
      */
-    synchronized Optional<String> problem() {
-        return check.problem(record.inherited(), BootClock.nanos());
-    }
+    @Override
+    public synchronized List<Problem> problems() {
+        Set<String> overdue = check.overdueChunkservers(record.inherited(), BootClock.nanos());
+        return overdue.isEmpty() ? List.of() : List.of(ProblemId.DELETIONS_UNVERIFIED.problem(
+Problem.CLUSTER,
+"chunkservers " + String.join(", ", overdue) + " have not confirmed interrupted deletions,"
+ + " so mfsmaster may count copies that do not exist",
+"check their disks, and that the leader can connect to them"));
+}
 }

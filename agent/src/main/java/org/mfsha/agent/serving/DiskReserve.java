@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
@@ -22,7 +24,7 @@ import org.mfsha.linux.Preallocation;
  * <p>mfsmaster ignores errors when it writes a changelog entry and acknowledges the entry anyway (changelog.c,
  * changelog_mr). With preallocated blocks it can keep writing on a full disk, so a failed preallocation leaves enough
  * time for a switchover. Entries that are already missing from the file are reported too. Not
- * thread-safe, except for {@link #problem}.
+ * thread-safe, except for {@link #problems}.
  */
 final class DiskReserve implements LeaderTask {
     private static final Logger LOG = System.getLogger(DiskReserve.class.getName());
@@ -131,7 +133,7 @@ final class DiskReserve implements LeaderTask {
     }
 
     private Duration interval() {
-        return problem().isEmpty() ? CHECK_INTERVAL : CHECK_INTERVAL_AFTER_FAILURE;
+        return diskProblem().isEmpty() ? CHECK_INTERVAL : CHECK_INTERVAL_AFTER_FAILURE;
     }
 
     /** Preallocates space as needed. Reports if that fails or if entries are already missing. */
@@ -175,21 +177,22 @@ final class DiskReserve implements LeaderTask {
     }
 
     /**
-     * Returns a message for the operator if the disk is full or entries could not be written, including the reason why
+     * Returns a problem if the disk is full or entries could not be written, including the reason why
      * no switchover is possible.
      */
-    Optional<String> problem() {
-        return diskProblem()
-                .map(message -> message
-                        + switchoverBlocker
-                                .map(reason -> "; no other node can take over: " + reason)
-                                .orElse(""));
+    @Override
+public List<Problem> problems() {
+String blocker = switchoverBlocker.map(reason -> "no other node can take over: " + reason).orElse("");
+return diskProblem().stream().map(summary -> ProblemId.LEADER_DISK_FULL.local(
+summary,
+blocker,
+"free disk space in DATA_PATH")).toList();
     }
 
     private Optional<String> diskProblem() {
         return allocationFailure
                 .map(reason -> "the disk is full, and the leader can write changelog entries only "
-                        + "until its preallocated space runs out: free disk space (" + reason + ")")
+                        + "until its preallocated space runs out (" + reason + ")")
                 .or(() -> isIncomplete.getAsBoolean()
                         ? Optional.of("mfsmaster could not write all entries to its changelog")
                         : Optional.empty());

@@ -10,6 +10,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -44,7 +47,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
     private volatile boolean responsive = true;
     private volatile long repliedAt = BootClock.nanos();
     private volatile Optional<Duration> busyFor = Optional.empty();
-    private volatile Optional<String> toleratedHang = Optional.empty();
+    private volatile Optional<Problem> toleratedHang = Optional.empty();
 
     /** Receives the reports of a hang. */
     interface HangListener {
@@ -92,16 +95,19 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
         suspended = value;
     }
 
-    /** Returns a message for the operator if mfsmaster has been busy with a single request for a long time. */
-    Optional<String> problem() {
-        return busyFor.map(duration -> "mfsmaster has been busy with a single request for " + duration.toSeconds()
-                + " s, and all clients are waiting; a snapshot or a "
-                + "recursive operation on many files can take this long");
-    }
+    /** Returns a problem if mfsmaster has been busy with a single request for a long time, or if it hangs. */
+@Override
+public List<Problem> problems() {
+Optional<Problem> busy = busyFor.map(duration -> ProblemId.MASTER_BUSY.local(
+"mfsmaster has been busy with a single request for " + duration.toSeconds()
+ + " s, and all clients are waiting",
+"wait, because a snapshot or a recursive operation on many files can take this long"));
+return Stream.concat(busy.stream(), toleratedHang.stream()).toList();
+}
 
-    /** Returns a message for the operator if mfsmaster hangs, but killing it would not help yet. */
-    Optional<String> toleratedHang() {
-        return toleratedHang;
+/** Returns whether mfsmaster hangs, but killing it would not help yet. */
+boolean isHangTolerated() {
+return toleratedHang.isPresent();
     }
 
     /** Returns the time since mfsmaster's last reply if the latest probe failed for any reason, and zero otherwise. */
@@ -146,13 +152,16 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
         Duration lasted = hangDetector.timeSinceReply(BootClock.nanos());
         String description = "mfsmaster has not replied on port "
                 + virtualIp.ports().clients() + " for " + lasted.toMillis() + " ms";
-        Optional<String> message = whileHung
+        Optional<Problem> hang = whileHung
                 .onHang(description, lasted)
-                .map(reason -> description + ", and all clients are waiting: check its disk; " + reason);
+                .map(reason -> ProblemId.MASTER_HUNG.local(
+description + ", and all clients are waiting",
+reason,
+"check its disk with `journalctl -k`"));
         if (toleratedHang.isEmpty()) {
-            message.ifPresent(text -> LOG.log(Level.ERROR, text));
+            hang.ifPresent(found -> LOG.log(Level.ERROR, found.message()));
         }
-        toleratedHang = message;
+        toleratedHang = hang;
     }
 
     private boolean isHung() {

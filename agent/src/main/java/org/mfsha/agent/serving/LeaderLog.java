@@ -5,6 +5,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.standby.ChangelogSink;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -86,8 +88,8 @@ final class LeaderLog implements ChangelogSink {
         }
     }
 
-    /** Returns a message for the operator if the log cannot be written or has a gap. */
-    Optional<String> problem() {
+    /** Returns a problem if the log cannot be written or has a gap. */
+    Optional<Problem> problem() {
         Optional<String> gap = Optional.of(gapBeforeVersion)
                 .filter(version -> version > 0)
                 .map(version -> "the leader log is missing entries before version " + version
@@ -95,6 +97,8 @@ final class LeaderLog implements ChangelogSink {
                         + "in mfsmaster's files and on the standbys");
         return failure.map(reason -> "could not write the leader log, so the latest entries exist "
                         + "only in mfsmaster's files and on the standbys: " + reason)
-                .or(() -> gap);
+                .or(() -> gap).map(summary -> ProblemId.LEADER_LOG_INCOMPLETE.local(
+summary,
+"check the disk of DATA_PATH, and keep the standbys running"));
     }
 }

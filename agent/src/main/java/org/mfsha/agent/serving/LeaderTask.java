@@ -1,10 +1,16 @@
 package org.mfsha.agent.serving;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemSource;
 
-/** Work that a {@link Leadership} repeats in rounds. It calls all these methods on the task's own thread. */
-interface LeaderTask {
+/**
+ * Work that a {@link Leadership} repeats in rounds. It calls all methods except {@link #problems} on the task's own
+ * thread.
+ */
+interface LeaderTask extends ProblemSource {
     /** Returns the delay before the first round. Called again if the task is restarted after a failure. */
     Duration begin();
 
@@ -16,6 +22,12 @@ interface LeaderTask {
 
     /** Releases what the rounds have acquired. Called whenever they stop, even after a failure. */
     default void release() {}
+
+    /** Returns the problems that the task has found. They are listed until the leadership ends. */
+    @Override
+    default List<Problem> problems() {
+        return List.of();
+    }
 
     /** Returns a task that runs the action after each interval. */
     static LeaderTask every(Duration interval, Runnable action) {

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
+import org.mfsha.agent.cluster.status.ProblemSource;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -32,6 +35,7 @@ final class Leadership implements AutoCloseable {
     private final CountDownLatch ended;
     private final List<Entry> tasks;
     private final List<Closeable> closingSteps;
+    private volatile Runnable unregister = () -> {};
 
     /**
      * @param ended released by {@link #close}; work that a task has started can wait for it as well
@@ -41,6 +45,14 @@ final class Leadership implements AutoCloseable {
         this.ended = ended;
         this.tasks = List.copyOf(tasks);
         this.closingSteps = List.copyOf(closingSteps);
+    }
+
+    /** Lists the problems of all tasks and of the other sources until {@link #close}. Must be called only once. */
+    void register(ProblemRegistry registry, ProblemSource... others) {
+        ProblemSource[] sources = Stream.concat(tasks.stream().map(Entry::task), Stream.of(others))
+                .toArray(ProblemSource[]::new);
+        registry.register(sources);
+        unregister = () -> registry.unregister(sources);
     }
 
     /** Starts all tasks. Must be called only once. */
@@ -73,6 +85,7 @@ final class Leadership implements AutoCloseable {
     @Override
     public void close() throws IOException {
         ended.countDown();
+        unregister.run();
         closeAll(closingSteps);
     }
 

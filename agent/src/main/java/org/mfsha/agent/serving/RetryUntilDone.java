@@ -23,6 +23,7 @@ import org.mfsha.agent.workers.Workers;
 final class RetryUntilDone {
     private static final Logger LOG = System.getLogger(RetryUntilDone.class.getName());
     private static final long RETRY_MILLIS = 200;
+    private static final String REMEDY = "the agent is retrying; if the problem remains, run `mfsha switchover`";
 
     private final CountDownLatch stopped;
     private final Map<String, Problem> failures = new ConcurrentHashMap<>();
@@ -54,7 +55,7 @@ final class RetryUntilDone {
                 failures.remove(problem);
                 return;
             } catch (IOException | RuntimeException e) {
-                Problem failure = id.problem(problem + ": " + Failures.message(e) + "; retrying");
+                Problem failure = id.local(problem, Failures.message(e), REMEDY);
                 if (!failure.equals(failures.put(problem, failure))) {
                     LOG.log(Level.ERROR, problem + "; retrying", e);
                 }

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.core.replica.SynchronousStandbys.Awaited;
@@ -225,23 +227,25 @@ public final class SyncReplication {
         return meanWaitMicros;
     }
 
-    /** Returns a message for the operator if strict mode is blocking clients indefinitely. */
-    Optional<String> problem(long now) {
+    /** Returns a problem if strict mode is blocking clients indefinitely. */
+    Optional<Problem> problem(long now) {
         return waitForStandbys(now)
                 .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
-                .map(_ -> "clients are waiting for a standby because SYNCHRONOUS is strict: restore a standby,"
-                        + " or set SYNCHRONOUS to on and run `mfsha reload`");
+                .map(_ -> ProblemId.CLIENTS_BLOCKED.problem(
+Problem.CLUSTER,
+"clients are waiting for a standby because SYNCHRONOUS is strict",
+"restore a standby, or set SYNCHRONOUS to on and run `mfsha reload` on the leader"));
     }
 
-    /** Returns a message for the operator about each standby that slows the clients, or is left out for that reason. */
-    synchronized List<String> slowStandbys() {
-        List<String> messages = new ArrayList<>();
+    /** Returns a problem about each standby that slows the clients, or is left out for that reason. */
+    synchronized List<Problem> slowStandbys() {
+List<Problem> problems = new ArrayList<>();
         for (NodeId standby : slots) {
             String effect = loggedStandbys.contains(standby) ? "which slows all clients" : "so it is not synchronous";
             standbys.slownessNanos(standby)
-                    .ifPresent(latency -> messages.add(standby + " needs " + latency / 1_000_000
-                            + " ms to acknowledge a change, " + effect + ": check its network and its load"));
+                    .ifPresent(latency -> problems.add(ProblemId.REPLICATION_LAG.problem(standby.name(), standby + " needs " + latency / 1_000_000
+                            + " ms to acknowledge a change, " + effect , "check its network and its load")));
         }
-        return messages;
+        return problems;
     }
 }

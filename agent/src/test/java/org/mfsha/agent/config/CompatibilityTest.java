@@ -157,7 +157,7 @@ final class CompatibilityTest {
     void statusForOldCommandsHasExactlyTheProblemIdsThatTheyKnow() throws IOException {
         List<Problem> all = Stream.of(ProblemId.values())
                 .filter(id -> id.scope() != Scope.DOCTOR)
-                .map(id -> id.problem(""))
+                .map(id -> id.problem(Problem.CLUSTER, "", ""))
                 .toList();
         List<String> known = new ArrayList<>(Files.readAllLines(RELEASES.resolve(PREVIOUS, "problem-ids.txt")));
         known.retainAll(all.stream().map(problem -> problem.id().label()).toList());

@@ -54,7 +54,7 @@ final class InterposerVerdictTest {
         results.addAll(List.of(INCONCLUSIVE, INCONCLUSIVE, PASSES));
         assertThat(verdict.failure()).isEmpty();
         verdict.test();
-        assertThat(verdict.problem().orElseThrow()).contains("port in use");
+        assertThat(verdict.problem().orElseThrow().message()).contains("port in use");
 
         verdict.test();
 
@@ -84,7 +84,7 @@ final class InterposerVerdictTest {
         verdict.test();
         verdict.test();
 
-        assertThat(verdict.problem().orElseThrow()).contains("other calls", "restart the agent");
+        assertThat(verdict.problem().orElseThrow().message()).contains("other calls", "restart the agent");
         assertThat(verdict.failure()).contains(FAILURE);
     }
 }

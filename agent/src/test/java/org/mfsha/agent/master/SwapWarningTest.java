@@ -17,6 +17,6 @@ final class SwapWarningTest {
         assertThat(SwapWarning.forStandby(7, proc)).isEmpty();
 
         Files.writeString(status, "VmRSS:\t  1000 kB\nVmSwap:\t  512000 kB\n");
-        assertThat(SwapWarning.forStandby(7, proc).orElseThrow()).contains("500 MiB", "LOCK_MEMORY");
+        assertThat(SwapWarning.forStandby(7, proc).orElseThrow().message()).contains("500 MiB", "LOCK_MEMORY");
     }
 }

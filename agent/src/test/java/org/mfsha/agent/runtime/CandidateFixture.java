@@ -238,7 +238,7 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     boolean hasProblem(String text) {
-        return replica.report().problems().stream()
+        return cluster.problems().list().stream()
                 .anyMatch(problem -> problem.message().contains(text));
     }
 

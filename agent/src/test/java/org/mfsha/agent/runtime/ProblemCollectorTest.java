@@ -5,28 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DropReason;
-import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -34,7 +27,6 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -55,34 +47,22 @@ final class ProblemCollectorTest {
     private Path directory;
 
     private Path masterCfg;
-    private DatagramTransport transport;
-    private ProblemCollector problems;
 
     @BeforeEach
     void open() throws IOException {
         masterCfg = Files.createFile(directory.resolve("mfsmaster.cfg"));
         Files.createFile(Files.createDirectory(directory.resolve("etc")).resolve("passwd"));
-        var security = new DatagramSecurity(KeyRing.of(new ClusterKey(new byte[32])), "a", 1, new SecureRandom());
-        transport = new DatagramTransport(
-                List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)), Map.of(), security, _ -> {});
-        Config config = config(List.of());
-        problems = new ProblemCollector(() -> config, transport::health, directory);
-    }
-
-    @AfterEach
-    void close() {
-        transport.close();
     }
 
     @Test
     void healthyClusterHasNoProblems() {
-        assertThat(problems.list(List.of(leader("a"), standby("b"), witness("c")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b"), witness("c")), List.of(), Optional.empty()))
                 .isEmpty();
     }
 
     @Test
     void reportsUnreachableNode() {
-        assertThat(problems.list(List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
                 .singleElement()
                 .asString()
                 .contains("c is not reachable");
@@ -92,8 +72,8 @@ final class ProblemCollectorTest {
     void reportsWhyStandbyIsNotReady() {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
-        assertThat(problems.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
-                .contains(ProblemId.STANDBY_NOT_READY.problem("b is not a hot standby: loading metadata"));
+        assertThat(ProblemCollector.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
+                .filteredOn(problem -> problem.id() == ProblemId.STANDBY_NOT_READY).map(Problem::headline).containsExactly("b is not a hot standby: loading metadata");
     }
 
     @Test
@@ -123,7 +103,7 @@ final class ProblemCollectorTest {
 
     @Test
     void reportsElectionSettingsMismatchWithKeysToCompare() {
-        assertThat(problems.list(List.of(leader("a"), standby("b")), List.of("b"), Optional.empty()))
+        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b")), List.of("b"), Optional.empty()))
                 .singleElement()
                 .extracting(Problem::message)
                 .asString()
@@ -136,8 +116,8 @@ final class ProblemCollectorTest {
         var slow = ProblemId.SLOW_DISK.problem("w", "its disk is slow", "");
         var witness = StatusExamples.node("w", NodeKind.WITNESS, Role.WITNESS, false, true, List.of(slow));
 
-        assertThat(problems.list(List.of(witness), List.of(), Optional.empty()))
-                .containsExactly(ProblemId.SLOW_DISK.problem("w is degraded: its disk is slow"));
+        assertThat(ProblemCollector.list(List.of(witness), List.of(), Optional.empty()))
+                .containsExactly(slow);
     }
 
     @ParameterizedTest
@@ -146,7 +126,7 @@ final class ProblemCollectorTest {
         var unreachable = ProblemId.VIRTUAL_IP_UNREACHABLE.problem("a", "", "");
         var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
-        assertThat(problems.list(List.of(node), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.list(List.of(node), List.of(), Optional.empty()))
                 .map(Problem::id)
                 .containsExactly(expected);
     }
@@ -155,8 +135,8 @@ final class ProblemCollectorTest {
     void reportsLagOfStandbyThatIsFarBehind() {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
 
-        assertThat(problems.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
-                .containsExactly(ProblemId.REPLICATION_LAG.problem("b is 10001 changelog entries behind the leader"));
+        assertThat(ProblemCollector.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
+                .singleElement().returns(ProblemId.REPLICATION_LAG, Problem::id).returns("b", Problem::subject).returns("b is 10001 changelog entries behind the leader", Problem::summary);
     }
 
     private static TakeoverRecord takeoverWithLostChanges(Duration age) {
@@ -180,12 +160,12 @@ final class ProblemCollectorTest {
     void reportsLostChangesForSevenDays() {
         List<NodeStatus> nodes = List.of(leader("a"), standby("b"));
 
-        assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
+        assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
                 .singleElement()
                 .asString()
                 .contains("2 changelog entries were lost in the takeover of epoch "
                         + "9: run `mfsha history --lost 9` for details");
-        assertThat(problems.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
+        assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
                 .isEmpty();
     }
 
@@ -193,7 +173,7 @@ final class ProblemCollectorTest {
     void reportsMasterPortsChangedSinceAgentStart() throws IOException {
         Files.writeString(masterCfg, "MATOCL_LISTEN_PORT = 9521\n");
 
-        assertThat(problems.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
                 .singleElement()
                 .asString()
                 .contains(
@@ -205,10 +185,10 @@ final class ProblemCollectorTest {
     @Test
     void includesConfigurationWarnings() throws UnknownHostException {
         Config config = config(List.of(WARNING));
-        var warned = new ProblemCollector(() -> config, transport::health, directory);
+        var warned = new ConfigFileChecks(() -> config, directory);
 
-        assertThat(warned.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
-                .containsExactly(ProblemId.CONFIG_ERROR.problem(WARNING.toString()));
+        assertThat(warned.problems())
+                .singleElement().returns(ProblemId.CONFIG_ERROR, Problem::id).returns(WARNING.toString(), Problem::message);
     }
 
     @Test
@@ -316,13 +296,12 @@ final class ProblemCollectorTest {
     @Test
     void warningEndsAsSoonAsConfigurationChanges() throws UnknownHostException {
         var config = new AtomicReference<>(config(List.of(WARNING)));
-        var warned = new ProblemCollector(config::get, transport::health, directory);
-        List<NodeStatus> nodes = List.of(leader("a"), standby("b"));
-        assertThat(warned.list(nodes, List.of(), Optional.empty())).hasSize(1);
+        var warned = new ConfigFileChecks(config::get, directory);
+        assertThat(warned.problems()).hasSize(1);
 
         config.set(config(List.of()));
 
-        assertThat(warned.list(nodes, List.of(), Optional.empty())).isEmpty();
+        assertThat(warned.problems()).isEmpty();
     }
 
     private static NodeStatus leader(String name) {

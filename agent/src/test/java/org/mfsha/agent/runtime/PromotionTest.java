@@ -150,7 +150,7 @@ final class PromotionTest {
 
         node.takeOver();
 
-        assertThat(node.replica.report().problems())
+        assertThat(node.cluster.problems().list())
                 .map(Problem::id)
                 .contains(ProblemId.INTERPOSER_INACTIVE, ProblemId.SYNCHRONOUS_FAILED);
     }

@@ -64,7 +64,7 @@ final class ReadinessTest {
     @BeforeEach
     void create(@TempDir Path directory) throws Exception {
         node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
-        settings = new SettingsSync(node.cluster, _ -> {}, node.replica.report()::problems);
+        settings = new SettingsSync(node.cluster, _ -> {});
         monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
         sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
     }
@@ -85,7 +85,7 @@ final class ReadinessTest {
     void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
         // Older agents take synchronous-failed for a statement about the leader.
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
-        assertThat(node.replica.report().problems()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
+        assertThat(node.cluster.problems().list()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
         assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
         assertThat(node.replica.report().blockers()).isEmpty();
 
@@ -265,7 +265,7 @@ final class ReadinessTest {
 
             Await.asserted("the failed checks", REPORT_TIMEOUT, () -> {
                 receiveHeartbeat(Role.LEADER, 0);
-                assertThat(failedChecks(Stream.concat(monitor.problems(), sync.problems().stream())))
+                assertThat(failedChecks(Stream.concat(node.cluster.problems().list().stream(), sync.problems().stream())))
                         .contains("could not check whether the leader", "could not check the MooseFS configuration");
             });
         }
@@ -281,7 +281,7 @@ final class ReadinessTest {
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
             node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
-            assertThat(failedChecks(monitor.problems())).contains("reach the candidates: no list of connections");
+            assertThat(failedChecks(node.cluster.problems().list().stream())).contains("reach the candidates: no list of connections");
         });
     }
 

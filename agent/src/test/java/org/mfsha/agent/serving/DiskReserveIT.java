@@ -53,12 +53,12 @@ final class DiskReserveIT {
         reserve.check();
 
         assertThat(switchovers).isOne();
-        assertThat(reserve.problem()).get().asString().contains("free disk space");
+        assertThat(reserve.problems()).singleElement().asString().contains("free disk space");
         append();
 
         Files.delete(directory.resolve("filler"));
         reserve.check();
-        assertThat(reserve.problem()).isEmpty();
+        assertThat(reserve.problems()).isEmpty();
     }
 
     /** mfsmaster renames its changelog every hour. */
@@ -87,7 +87,7 @@ final class DiskReserveIT {
         reserve.check();
 
         assertThat(switchovers).isZero();
-        assertThat(reserve.problem()).isPresent();
+        assertThat(reserve.problems()).isNotEmpty();
     }
 
     @Test
@@ -95,13 +95,13 @@ final class DiskReserveIT {
         incomplete = true;
         noStandby = true;
         reserve.check();
-        assertThat(reserve.problem()).get().asString().contains("could not write", "no node is ready");
+        assertThat(reserve.problems()).singleElement().asString().contains("could not write", "no node is ready");
 
         noStandby = false;
         reserve.check();
 
         assertThat(switchovers).isOne();
-        assertThat(reserve.problem()).get().asString().doesNotContain("no node is ready");
+        assertThat(reserve.problems()).singleElement().asString().doesNotContain("no node is ready");
     }
 
     private Optional<String> requestSwitchover(String problem) {

@@ -50,11 +50,11 @@ class InactiveInterposerLabTest extends SharedClusterTests {
     void problemClearsSoonAfterSelfTestHasTimedOut() throws Exception {
         stopStandbyAndInject("case $* in *self-test*) sleep 60 ;; esac");
         cluster.lab().start(standby);
-        cluster.awaitProblem(standby, "check-failed", "interposer");
+        cluster.awaitProblem(standby, "interposer-unverified");
 
         endFault();
 
-        cluster.awaitNoProblem(standby, "check-failed");
+        cluster.awaitNoProblem(standby, "interposer-unverified");
     }
 
     @Test

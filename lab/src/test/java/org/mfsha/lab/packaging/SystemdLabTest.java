@@ -232,7 +232,7 @@ class SystemdLabTest {
                         .filter(status -> status.node().equals(name) && !status.recovering())
                         .filter(status -> !status.synchronous().isEmpty())
                         // The sandbox must also permit the interposer's self-test.
-                        .filter(status -> !status.hasProblem("check-failed", "interposer"))
+                        .filter(status -> !status.hasProblem("interposer-unverified"))
                         .filter(status -> status.nodes().stream().anyMatch(AgentStatus.Node::hot))
                         .isPresent());
     }

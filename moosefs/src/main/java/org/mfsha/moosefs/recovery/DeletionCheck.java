@@ -220,20 +220,15 @@ public final class DeletionCheck {
     }
 
     /**
-     * Returns a warning for the operator that names the connected chunkservers which have not confirmed the previous
-     * master's deletions within the timeout. Returns empty if there are none.
+     * Returns the endpoints of the connected chunkservers that have not confirmed the previous master's deletions
+     * within the timeout, in alphabetical order.
      */
-    public Optional<String> problem(Collection<Deletion> inherited, long now) {
-        Set<String> endpoints = inherited.stream()
+    public Set<String> overdueChunkservers(Collection<Deletion> inherited, long now) {
+        return inherited.stream()
                 .filter(deletion -> age(deletion, now) >= timeout)
                 .flatMap(deletion -> unverified(deletion).stream())
                 .filter(Chunkserver::connected)
                 .map(Chunkserver::endpoint)
                 .collect(Collectors.toCollection(TreeSet::new));
-        return endpoints.isEmpty()
-                ? Optional.empty()
-                : Optional.of("chunkservers " + String.join(", ", endpoints) + " have not confirmed interrupted"
-                        + " deletions, so mfsmaster may count copies that do not exist: check their disks,"
-                        + " and that this host can connect to them");
     }
 }

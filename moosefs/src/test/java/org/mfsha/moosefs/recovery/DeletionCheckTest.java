@@ -112,7 +112,7 @@ class DeletionCheckTest {
         assertThat(check.verified(later, now)).isEmpty();
         registered(FIRST, SECOND);
         assertThat(check.due(later, now)).containsOnlyKeys(FIRST);
-        assertThat(check.problem(later, now)).isEmpty();
+        assertThat(check.overdueChunkservers(later, now)).isEmpty();
     }
 
     @Test
@@ -121,7 +121,7 @@ class DeletionCheckTest {
         assertThat(check.due(ON_FIRST, now)).isEmpty();
         assertThat(check.blocker(true, ON_FIRST, MINUTE - 1)).isPresent();
         assertThat(check.blocker(true, ON_FIRST, MINUTE)).isEmpty();
-        assertThat(check.problem(ON_FIRST, MINUTE)).isEmpty();
+        assertThat(check.overdueChunkservers(ON_FIRST, MINUTE)).isEmpty();
         assertThat(check.verified(ON_FIRST, DeletionCheck.ABSENCE_TIMEOUT)).isEqualTo(ON_FIRST);
 
         now = 2 * MINUTE;
@@ -134,8 +134,8 @@ class DeletionCheckTest {
         registered(FIRST, SECOND);
         assertThat(check.due(ON_FIRST, now)).containsOnlyKeys(FIRST);
 
-        assertThat(check.problem(ON_FIRST, MINUTE - 1)).isEmpty();
-        assertThat(check.problem(ON_FIRST, MINUTE).orElseThrow()).contains("chunkservers 10.0.0.1:9422 have");
+        assertThat(check.overdueChunkservers(ON_FIRST, MINUTE - 1)).isEmpty();
+        assertThat(check.overdueChunkservers(ON_FIRST, MINUTE)).containsExactly("10.0.0.1:9422");
         assertThat(check.verified(ON_FIRST, 1_000 * MINUTE)).isEmpty();
     }
 

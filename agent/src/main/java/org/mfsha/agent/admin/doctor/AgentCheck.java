@@ -55,8 +55,7 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
             boolean beforeFirstLeader = status.epoch() == 0;
             findings.add((beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER).local(
                     beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
-                    reason,
-                    ""));
+                    reason, "run `mfsha status`"));
         });
         status.lastTakeover()
                 .filter(takeover -> takeover.reason().equals(TakeoverRecord.COLD_START))

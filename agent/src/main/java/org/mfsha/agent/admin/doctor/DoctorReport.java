@@ -11,11 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemOrder;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Severity;
 
 /**
- * The combined result of all doctor checks: the findings, most severe first, and the checks that passed. Immutable.
+ * The combined result of all doctor checks: the findings, in their {@link ProblemOrder}, and the checks that passed.
+ * Immutable.
  *
  * @param findings the findings, without duplicates
  * @param passed the subjects for which no check had a finding
@@ -56,9 +58,8 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
                             !(check instanceof AgentCheck && own.stream().anyMatch(each -> repeats(finding, each))))
                     .forEach(findings::add);
         }
-        findings.sort(Comparator.comparing(finding -> finding.id().impact()));
         passed.removeAll(failed); // Several checks can have the same subject.
-        return new DoctorReport(findings, List.copyOf(passed), notChecked);
+        return new DoctorReport(ProblemOrder.causesFirst(findings), List.copyOf(passed), notChecked);
     }
 
     /** Returns whether a problem of the agent repeats a finding of the doctor. Some IDs cover several causes. */
@@ -72,7 +73,7 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
 
     /** Returns the highest severity among the findings, or empty if there are no findings. */
     public Optional<Severity> worst() {
-        return findings.stream().map(Problem::severity).findFirst();
+        return findings.stream().map(Problem::severity).min(Comparator.naturalOrder());
     }
 
     /** Formats the report for the terminal. */

@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.doctor;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.MasterProcess;
 
 /**
@@ -12,7 +11,7 @@ import org.mfsha.agent.master.MasterProcess;
  *
  * @param mismatch the result of {@link MasterProcess#portMismatch}
  */
-record MasterPortsCheck(Optional<String> mismatch) implements Check {
+record MasterPortsCheck(Optional<Problem> mismatch) implements Check {
     @Override
     public String subject() {
         return "ports";
@@ -20,7 +19,6 @@ record MasterPortsCheck(Optional<String> mismatch) implements Check {
 
     @Override
     public List<Problem> findings() {
-        return mismatch.map(text -> ProblemId.CONFIG_ERROR.local(text, "")).stream()
-                .toList();
+        return mismatch.stream().toList();
     }
 }

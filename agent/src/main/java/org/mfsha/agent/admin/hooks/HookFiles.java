@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.storage.ProtectedPaths;
 
 /**
@@ -31,9 +33,9 @@ final class HookFiles {
      * The hooks found for one type.
      *
      * @param hooks the hooks that may run, in order
-     * @param problems the reasons why other files were rejected, one sentence each
+     * @param problems the reasons why other files were rejected
      */
-    record ScanResult(List<Path> hooks, List<String> problems) {
+    record ScanResult(List<Path> hooks, List<Problem> problems) {
         ScanResult {
             hooks = List.copyOf(hooks);
             problems = problems.stream().distinct().toList();
@@ -46,16 +48,16 @@ final class HookFiles {
             return new ScanResult(List.of(), List.of());
         }
         List<Path> hooks = new ArrayList<>();
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         try {
             problems.addAll(permissionProblems(root));
             problems.addAll(permissionProblems(directory));
             boolean safe = problems.isEmpty();
             for (Path file : listEntries(directory, Files::isRegularFile)) {
-                List<String> fileProblems = new ArrayList<>(permissionProblems(file));
+                List<Problem> fileProblems = new ArrayList<>(permissionProblems(file));
                 if (!Files.isExecutable(file)) {
-                    fileProblems.add("hook " + file
-                            + " is not executable: run chmod 755 on it, or add a dot to its name to disable it");
+                    fileProblems.add(ProblemId.HOOK_FAILED.local("hook " + file
+                            + " is not executable", "run chmod 755 on it, or add a dot to its name to disable it"));
                 }
                 problems.addAll(fileProblems);
                 if (safe && fileProblems.isEmpty()) {
@@ -63,14 +65,14 @@ final class HookFiles {
                 }
             }
         } catch (IOException e) {
-            problems.add("could not read hook directory " + directory + ": " + e);
+            problems.add(unreadable(directory, e));
         }
         return new ScanResult(hooks, problems);
     }
 
     /** Returns the problems with the files and directories of all hook types. */
-    List<String> problems() {
-        Stream<String> perType = Stream.of(HookType.values())
+    List<Problem> problems() {
+        Stream<Problem> perType = Stream.of(HookType.values())
                 .flatMap(type -> scan(type).problems().stream())
                 .distinct();
         return Stream.concat(perType, unknownDirectories().stream()).toList();
@@ -79,7 +81,7 @@ final class HookFiles {
     /**
      * Reports directories that match no hook type, because hooks in a misspelled directory would silently never run.
      */
-    private List<String> unknownDirectories() {
+    private List<Problem> unknownDirectories() {
         List<String> names =
                 Stream.of(HookType.values()).map(HookType::directory).distinct().toList();
         if (!Files.isDirectory(root)) {
@@ -89,10 +91,10 @@ final class HookFiles {
             return listEntries(root, Files::isDirectory).stream()
                     .filter(directory -> !names.contains(directory.getFileName().toString()))
                     .map(directory ->
-                            "unknown hook directory " + directory + ": the valid names are " + String.join(", ", names))
+                            ProblemId.HOOK_FAILED.local("unknown hook directory " + directory, "rename it to one of " + String.join(", ", names)))
                     .toList();
         } catch (IOException e) {
-            return List.of("could not read hook directory " + root + ": " + e);
+            return List.of(unreadable(root, e));
         }
     }
 
@@ -106,10 +108,14 @@ final class HookFiles {
         }
     }
 
-    /** Hooks run as root, so no other user may be able to replace one, its parents, or the target of a link. */
-    private static List<String> permissionProblems(Path path) throws IOException {
+    private static Problem unreadable(Path directory, IOException cause) {
+return ProblemId.HOOK_FAILED.local("could not read hook directory " + directory, cause.toString(), "make it readable for root");
+}
+
+/** Hooks run as root, so no other user may be able to replace one, its parents, or the target of a link. */
+    private static List<Problem> permissionProblems(Path path) throws IOException {
         return ProtectedPaths.weakness(path)
-                .map(weakness -> "hooks are ignored because " + weakness + ": run chown root and chmod go-w on it")
+                .map(weakness -> ProblemId.HOOK_FAILED.local("hooks are ignored because " + weakness, "run chown root and chmod go-w on it"))
                 .stream()
                 .toList();
     }

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
@@ -60,7 +61,7 @@ final class HookRunner {
      */
     boolean runAll(HookEvent event, long now, CompletableFuture<Void> servingEnded) throws InterruptedException {
         HookFiles.ScanResult found = files.scan(event.type());
-        found.problems().forEach(problem -> LOG.log(Level.ERROR, "hooks: {0}", problem));
+        found.problems().forEach(problem -> LOG.log(Level.ERROR, "hooks: {0}", problem.message()));
         for (Path hook : event.type().inOrder(found.hooks())) {
             runAndRecordResult(hook, event, INITIAL_BACKOFF_NANOS, now, servingEnded);
         }
@@ -115,7 +116,7 @@ final class HookRunner {
     Optional<String> veto(HookEvent event) throws InterruptedException {
         HookFiles.ScanResult found = files.scan(event.type());
         if (!found.problems().isEmpty()) {
-            return Optional.of(String.join("; ", found.problems()));
+            return Optional.of(found.problems().stream().map(Problem::message).collect(Collectors.joining("; ")));
         }
         for (Path hook : found.hooks()) {
             Optional<String> failure = run(hook, event, new CompletableFuture<>());
@@ -143,13 +144,12 @@ final class HookRunner {
      * output of hooks is written only to the log, because problems are exposed over HTTP.
      */
     List<Problem> problems() {
-        List<Problem> problems = new ArrayList<>();
-        files.problems().forEach(message -> problems.add(ProblemId.HOOK_FAILED.problem(message)));
+        List<Problem> problems = new ArrayList<>(files.problems());
         failures()
-                .forEach((hook, failure) -> problems.add(ProblemId.HOOK_FAILED.problem(
+                .forEach((hook, failure) -> problems.add(ProblemId.HOOK_FAILED.local(
                         "hook " + nameOf(hook) + " " + failure.event().type().argument() + " failed at "
                                 + failure.failedAt()
-                                + " and will be retried periodically; see `journalctl -u mfsha` for its output")));
+                                + " and will be retried periodically", "see `journalctl -u mfsha` for its output")));
         return List.copyOf(problems);
     }
 

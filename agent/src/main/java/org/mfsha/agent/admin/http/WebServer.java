@@ -172,11 +172,11 @@ public final class WebServer implements AutoCloseable {
                 try {
                     listen(address);
                 } catch (IOException e) {
-                    problems = List.of(ProblemId.HTTP_UNAVAILABLE.problem(
+                    problems = List.of(ProblemId.HTTP_UNAVAILABLE.local(
                             "the HTTP server could not listen on "
                                     + host(listenAddress) + ":" + port + " ("
                                     + e.getMessage()
-                                    + "): free the port, or change HTTP_PORT and restart this node's agent"));
+                                    + ")", "free the port, or change HTTP_PORT and restart the agent"));
                 }
             } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {

@@ -55,6 +55,6 @@ final class CheckFailure {
     synchronized Optional<Problem> problem() {
         return latestNanos - firstNanos < TOLERATED_NANOS
                 ? Optional.empty()
-                : error.map(reason -> ProblemId.CHECK_FAILED.problem("could not check " + subject + ": " + reason));
+                : error.map(reason -> ProblemId.CHECK_FAILED.local("could not check " + subject, reason, "run `mfsha doctor` on that node"));
     }
 }

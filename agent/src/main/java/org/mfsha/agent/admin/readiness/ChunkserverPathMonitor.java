@@ -41,8 +41,8 @@ final class ChunkserverPathMonitor {
         if (failures.get() < MIN_FAILURES) {
             return Optional.empty();
         }
-        return Optional.of(ProblemId.CHUNKSERVERS_UNREACHABLE.problem(
-                "this node cannot connect to the chunkservers, so files with snapshots can lose data when it"
-                        + " takes over: allow it to reach their CSSERV_LISTEN_PORT"));
+        return Optional.of(ProblemId.CHUNKSERVERS_UNREACHABLE.local(
+                "the node cannot connect to the chunkservers, so files with snapshots can lose data when it"
+                        + " takes over", "allow it to reach their CSSERV_LISTEN_PORT"));
     }
 }

@@ -92,7 +92,7 @@ public final class ClientPathMonitor {
         return findings.isDue(subject, firstDelay, BootClock.nanos());
     }
 
-    private void record(Subject subject, Optional<String> failure, Duration interval) {
+    private void record(Subject subject, Optional<Problem> failure, Duration interval) {
         findings.record(subject, failure, interval, BootClock.nanos());
     }
 
@@ -167,7 +167,7 @@ public final class ClientPathMonitor {
         try (InputStream ready =
                 cluster.network().request(new NodeId(standby.name()), ClientPathProbe.REQUEST, new byte[0])) {
             if (ready.read() >= 0) {
-                Optional<String> failure = ClientPathProbe.probe(
+                Optional<Problem> failure = ClientPathProbe.probe(
                         virtualIp.clientEndpoint().getAddress(),
                         addressOf(config().cluster().self()),
                         address.get(),

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.net.FirewallProbe;
@@ -94,17 +96,17 @@ public final class ClientPathProbe {
     }
 
     /**
-     * Runs the leader's side of the probe, after the standby's signal. Returns the symptom and the remedy; empty if all
-     * ports work.
+     * Runs the leader's side of the probe, after the standby's signal. Returns a problem of the standby, whose name the
+     * caller inserts as the subject; empty if all ports work.
      */
-    static Optional<String> probe(
+    static Optional<Problem> probe(
             InetAddress virtualIp, Optional<Inet4Address> source, InetAddress address, List<Integer> ports) {
         return ports.stream()
                 .flatMap(port -> probe(virtualIp, source, new InetSocketAddress(address, port)).stream())
                 .findFirst();
     }
 
-    private static Optional<String> probe(
+    private static Optional<Problem> probe(
             InetAddress virtualIp, Optional<Inet4Address> source, InetSocketAddress target) {
         String name = target.getAddress().getHostAddress() + ":" + target.getPort();
         boolean smallPacketsPass = false;
@@ -121,19 +123,17 @@ public final class ClientPathProbe {
             exchange(socket, LARGE_BYTES);
             return read(socket.getInputStream(), 1)[0] == 0
                     ? Optional.empty()
-                    : Optional.of("its firewall admits port " + target.getPort()
+                    : Optional.of(ProblemId.CLIENT_PATH.local("its firewall admits port " + target.getPort()
                             + " at its own address but not at the virtual IP,"
-                            + " so clients would hang. Add the input rule `ip daddr " + virtualIp.getHostAddress()
-                            + " tcp dport " + target.getPort() + " accept`");
+                            + " so clients would hang", "add the input rule `ip daddr " + virtualIp.getHostAddress()
+                            + " tcp dport " + target.getPort() + " accept`"));
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "probe of {0} failed: {1}", name, e);
             return Optional.of(
                     smallPacketsPass
-                            ? "only small packets pass between the leader and " + name
-                                    + ", so clients would hang. Set the same MTU on both hosts and their switch ports"
-                            : "the leader cannot connect to " + name + " (" + Failures.message(e)
-                                    + "), and clients probably could not either. Open the port in the firewall, also"
-                                    + " for the other candidates");
+                            ? ProblemId.CLIENT_PATH.local("only small packets pass between the leader and " + name
+                                    + ", so clients would hang", "set the same MTU on both hosts and their switch ports") : ProblemId.CLIENT_PATH.local( "the leader cannot connect to " + name + " (" + Failures.message(e)
+                                    + "), and clients probably could not either", "open the port in the firewall, also for the other candidates"));
         }
     }
 

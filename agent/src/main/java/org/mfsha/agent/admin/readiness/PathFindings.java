@@ -38,7 +38,7 @@ final class PathFindings {
 
     record Subject(String node, ProblemId cause) {}
 
-    private final Map<Subject, String> findings = new ConcurrentHashMap<>();
+    private final Map<Subject, Problem> findings = new ConcurrentHashMap<>();
     private final Map<Subject, Integer> failures = new HashMap<>();
     private final Map<Subject, Long> dueNanos = new HashMap<>();
     private final Subject replaced;
@@ -55,10 +55,7 @@ final class PathFindings {
     }
 
     List<Problem> degradations() {
-        return findings.entrySet().stream()
-                .map(found ->
-                        found.getKey().cause().problem(found.getKey().node(), found.getValue(), ""))
-                .toList();
+        return List.copyOf(findings.values());
     }
 
     /** Forgets the results about other nodes, which were tested in their former roles. */
@@ -79,7 +76,7 @@ final class PathFindings {
      * Records the result of a test. A single failure causes no finding; the test stays due, so that it is repeated at
      * once.
      */
-    void record(Subject subject, Optional<String> failure, Duration interval, long now) {
+    void record(Subject subject, Optional<Problem> failure, Duration interval, long now) {
         if (failure.isEmpty()) {
             failures.remove(subject);
         } else if (failures.merge(subject, 1, Integer::sum) < FAILURE_THRESHOLD) {
@@ -94,8 +91,8 @@ final class PathFindings {
         postpone(subject, interval, now);
     }
 
-    void set(Subject subject, Optional<String> finding) {
-        finding.ifPresentOrElse(message -> findings.put(subject, message), () -> findings.remove(subject));
+    void set(Subject subject, Optional<Problem> finding) {
+        finding.ifPresentOrElse(found -> findings.put(subject, found.detectedOn(subject.node())), () -> findings.remove(subject));
     }
 
     /** Records that mfsmaster does not reply because of its load or its disk, which is no fault of the network. */
@@ -124,9 +121,9 @@ final class PathFindings {
         postpone(replaced, backoff, now);
         findings.put(
                 replaced,
-                "it was replaced as the leader because its virtual IP was unreachable, and is avoided for "
+                replaced.cause().problem(replaced.node(), "it was replaced as the leader because its virtual IP was unreachable, and is avoided for "
                         + backoff.toMinutes()
-                        + " minutes. Correct its firewall, and test it with `mfsha switchover --force`");
+                        + " minutes", "correct its firewall, and test it with `mfsha switchover --force`"));
     }
 
     /**

@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
@@ -73,25 +72,15 @@ public final class ReadinessMonitor implements AutoCloseable {
         this.finalPosition = new FinalPositionFile(config().local().dataPath()).read();
         this.persistedVersion = SettingsSync.readVersion(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
+        cluster.problems().register(settings::problems);
+        cluster.problems().registerSingle(leaderProbe::problem);
+        cluster.problems().registerSingle(chunkserverPaths::problem);
+        cluster.problems().registerSingle(pathFailure::problem);
     }
 
     /** Returns the component that installs the cluster-wide settings on this node. */
     public SettingsSync settings() {
         return settings;
-    }
-
-    /**
-     * Returns the problems that are not degradations: settings that differ between nodes or are not in effect yet, the
-     * {@linkplain LeaderProbe#problem problem with probing the leader}, unreachable chunkservers, and a test of the
-     * clients' path that keeps failing to run.
-     */
-    public Stream<Problem> problems() {
-        return Stream.of(
-                        settings.problems().stream(),
-                        leaderProbe.problem().stream(),
-                        chunkserverPaths.problem().stream(),
-                        pathFailure.problem().stream())
-                .flatMap(problems -> problems);
     }
 
     private Config config() {
@@ -209,7 +198,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                 .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
                 .ifPresent(found::add);
         sharedProblems.forEach(
-                problem -> found.add(problem.id().problem(self(), self() + ": " + problem.message(), "")));
+                problem -> found.add(problem.id().problem(self(), problem.message(), "")));
         if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
             for (Node peer : config().cluster().peers()) {
                 if (peer.kind().votes()

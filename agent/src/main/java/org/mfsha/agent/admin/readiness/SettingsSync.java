@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
@@ -33,7 +32,6 @@ public final class SettingsSync {
 
     private final Cluster cluster;
     private final Consumer<Config> reconfigure;
-    private final Supplier<List<Problem>> nodeProblems;
     private final Path file;
     private final Path versionFile;
     private volatile long version;
@@ -43,15 +41,13 @@ public final class SettingsSync {
 
     /**
      * @param reconfigure passes a changed configuration to all components
-     * @param nodeProblems supplies the problems of this node's own mfsmaster
      * @throws IOException if the file with the installed version is damaged
      */
-    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure, Supplier<List<Problem>> nodeProblems)
+    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure)
             throws IOException {
         Config config = cluster.members().config();
         this.cluster = cluster;
         this.reconfigure = reconfigure;
-        this.nodeProblems = nodeProblems;
         this.file = config.source().file();
         this.versionFile = config.local().dataPath().resolve("settings-version");
         this.version = readVersion(versionFile);
@@ -82,9 +78,9 @@ public final class SettingsSync {
      */
     public void requireSupported(Config changed) throws IOException {
         if (changed.synchronous() == Mode.STRICT && cluster.members().config().synchronous() != Mode.STRICT) {
-            for (Problem problem : nodeProblems.get()) {
+            for (Problem problem : cluster.problems().list()) {
                 if (problem.id() == ProblemId.INTERPOSER_INACTIVE) {
-                    throw new IOException("SYNCHRONOUS cannot be strict, because " + problem.message());
+                    throw new IOException("SYNCHRONOUS cannot be strict, because " + problem.text());
                 }
             }
         }
@@ -161,16 +157,14 @@ public final class SettingsSync {
         List<Problem> problems = new ArrayList<>(ReadinessRules.settingsMismatches(
                 self.name(), running.summary(self.kind()), cluster.health().settings()));
         current.changesSince(running)
-                .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(
-                        "a setting is not in effect on this node yet: " + change)));
+                .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
+                        "a setting is not in effect yet: " + change, "run `mfsha step-down && systemctl restart mfsha` on that host")));
         try {
             SharedSettings.read(file)
                     .changesSince(current)
                     .forEach(change -> problems.add(
-                            ProblemId.CONFIG_NOT_APPLIED.problem("this host's mfsha.cfg was edited: " + change
-                                    + (self.kind().hasReplica()
-                                            ? "; run `mfsha apply` on this host"
-                                            : "; restart its agent")
+                            ProblemId.CONFIG_NOT_APPLIED.local("its mfsha.cfg was edited: " + change, (self.kind().hasReplica()
+                                            ? "run `mfsha apply` on that host" : "restart its agent")
                                     + ", or revert the edit")));
         } catch (ConfigException _) {
             // An invalid file is reported as config-problem.

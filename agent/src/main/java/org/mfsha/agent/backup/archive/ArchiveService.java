@@ -23,6 +23,7 @@ import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.SyncedCheckpoint;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -153,8 +154,8 @@ public final class ArchiveService implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             if (!executor.isShutdown()) {
                 LOG.log(Level.WARNING, "could not update the archive", e);
-                problems = List.of(ProblemId.ARCHIVE_FAILED.problem(
-                        "could not update the archive in " + archive.root() + ": " + e.getMessage()));
+                problems = List.of(ProblemId.ARCHIVE_FAILED.local(
+                        "could not update the archive in " + archive.root(), Failures.message(e), "check the disk and its free space"));
             }
         }
     }
@@ -189,7 +190,7 @@ public final class ArchiveService implements AutoCloseable {
                 active.changelogs().stream().map(ChangelogFile::file).toList());
         status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
         return Stream.concat(
-                        catalogue.problems().stream().map(ProblemId.ARCHIVE_FAILED::problem), prunerProblems.stream())
+                        catalogue.problems().stream().map(damage -> ProblemId.ARCHIVE_FAILED.local(damage, "run `mfsha archive verify`")), prunerProblems.stream())
                 .toList();
     }
 

@@ -152,20 +152,17 @@ public final class VerifyService implements AutoCloseable {
         log.last().ifPresent(last -> {
             switch (last.result()) {
                 case DIFFERENT ->
-                    problems.add(ProblemId.REPLICA_DIFFERS.problem(
-                            "this node's " + last.text() + "; " + sections(last)
-                                    + ". The replica was quarantined and a new one is being built. "
-                                    + "`mfsha history` shows the differences. Check"
-                                    + " this host for disk or memory faults, and run "
-                                    + "`mfsha verify` after the leader's next save"));
+                    problems.add(ProblemId.REPLICA_DIFFERS.local(
+                            "its " + last.text(), sections(last) + ". The replica was quarantined and a new one is being built."
+ + " `mfsha history` shows the differences", "check the host for disk or memory faults, and run `mfsha verify` after the"
+ + " leader's next save"));
                 case FAILED ->
-                    problems.add(ProblemId.VERIFICATION_FAILED.problem(
-                            "could not verify this node's replica: " + last.text()
-                                    + ". Fix the cause, then run `mfsha verify`"));
+                    problems.add(ProblemId.VERIFICATION_FAILED.local(
+                            "could not verify its replica", last.text(), "fix the cause, then run `mfsha verify`"));
                 default -> {}
             }
         });
-        overdueProblem().map(ProblemId.VERIFICATION_FAILED::problem).ifPresent(problems::add);
+        overdueProblem().ifPresent(problems::add);
         return List.copyOf(problems);
     }
 
@@ -183,15 +180,15 @@ public final class VerifyService implements AutoCloseable {
      * Returns a problem if verification has been skipped for several intervals, for example because the leader had no
      * checkpoint to compare with.
      */
-    private Optional<String> overdueProblem() {
+    private Optional<Problem> overdueProblem() {
         long since = Math.max(
                 startedAt,
                 log.last().map(last -> last.finishedAt().toEpochMilli()).orElse(0L));
         long millis = System.currentTimeMillis() - since;
         boolean overdue = intervalMillis > 0 && millis > OVERDUE_FACTOR * intervalMillis && !lastSkipReason.isEmpty();
         return overdue && source.verifyTarget().isPresent()
-                ? Optional.of("this node's replica has not been verified for "
-                        + Duration.ofMillis(millis).toHours() + " h: " + lastSkipReason)
+                ? Optional.of(ProblemId.VERIFICATION_FAILED.local("its replica has not been verified for "
+                        + Duration.ofMillis(millis).toHours() + " h", lastSkipReason, "run `mfsha verify`"))
                 : Optional.empty();
     }
 

@@ -14,6 +14,9 @@ import static org.mfsha.agent.cluster.status.Scope.SHARED;
  * The table of all problems and of all findings of {@code mfsha doctor}. The status, the doctor, the health checks, the
  * metrics and the alerting rules take severity and scope only from here. Operators use the labels of these constants in
  * scripts, so a constant must not be renamed. Tests check that the documentation agrees with the table.
+ *
+ * <p>Operators silence alerts by their ID. A condition that can lose data therefore never shares an ID with a harmless
+ * one.
  */
 public enum ProblemId {
     // Cluster and network
@@ -44,6 +47,7 @@ public enum ProblemId {
     CLIENTS_BLOCKED(OUTAGE, SHARED),
     SYNCHRONOUS_FAILED(MINOR, SHARED),
     INTERPOSER_INACTIVE(MINOR, SHARED),
+    INTERPOSER_UNVERIFIED(MINOR, SHARED),
 
     // Degradations
     SLOW_DISK(MINOR, DEGRADATION),
@@ -63,6 +67,8 @@ public enum ProblemId {
     LEADER_ISOLATED(OUTAGE, SHARED),
     NO_CHUNKSERVERS(OUTAGE, SHARED),
     LEADER_DISK_FULL(DATA_AT_RISK, SHARED),
+    LEADER_LOG_INCOMPLETE(MINOR, SHARED),
+    CHUNK_REPAIR_DISABLED(MINOR, SHARED),
     RECOVERY_PROXY_FAILED(MINOR, SHARED),
     DELETIONS_UNVERIFIED(MINOR, LOCAL),
     CHUNKS_MISSING(MINOR, SHARED),
@@ -81,6 +87,7 @@ public enum ProblemId {
     REPLICA_DIFFERS(DATA_AT_RISK, LOCAL),
     VERIFICATION_FAILED(MINOR, LOCAL),
     ARCHIVE_FAILED(MINOR, LOCAL),
+    ARCHIVE_TOO_LARGE(MINOR, LOCAL),
     OUTDATED_FILES(MINOR, LOCAL),
 
     // Configuration and the agent
@@ -94,6 +101,7 @@ public enum ProblemId {
     CHECK_FAILED(MINOR, LOCAL),
     HTTP_UNAVAILABLE(MINOR, LOCAL),
     TASK_FAILED(MINOR, SHARED),
+    INTERNAL_ERROR(MINOR, SHARED),
 
     // Findings of the doctor: critical
     NO_LEADER(OUTAGE, DOCTOR),

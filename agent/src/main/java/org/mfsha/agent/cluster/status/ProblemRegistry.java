@@ -6,8 +6,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Lists all problems that this agent detects. Whoever creates a component registers it here, and no other class passes
- * its problems on. The registry queries its sources each time, so a problem cannot outlast its condition. Thread-safe.
+ * Lists all problems that this agent detects. The class that creates a component registers it here.
+ * The registry queries its sources each time, so a problem cannot outlast its condition. Thread-safe.
  */
 public final class ProblemRegistry {
     private final String node;
@@ -25,7 +25,7 @@ public final class ProblemRegistry {
 
     /** Adds a source that has at most one problem, and that exists as long as the agent. */
     public void registerSingle(Supplier<Optional<Problem>> source) {
-        register(() -> source.get().stream().toList());
+        register(ProblemSource.of(source));
     }
 
     /** Removes sources, and thereby their problems. */

@@ -1,7 +1,6 @@
 package org.mfsha.agent.cluster.status;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,21 +36,20 @@ public record RiskRule(Status status, boolean external, boolean strict) {
 
     /**
      * Returns the status with its {@link Redundancy}, and with a problem for a missing standby or vote. The problems
-     * are sorted, the most urgent first.
+     * are sorted by {@link ProblemOrder}.
      */
     public Status withRedundancy() {
         Layout layout = layout();
         List<Problem> problems = new ArrayList<>(status.problems());
         if (status.leader().isPresent() && !layout.hasStandby(Member::hot)) {
             problems.addFirst(
-                    ProblemId.NO_HOT_STANDBY.problem("there is no hot standby: if the leader fails now, no node can"
-                            + " take over until a standby is ready"));
+                    ProblemId.NO_HOT_STANDBY.problem(Problem.CLUSTER, "there is no hot standby: if the leader fails now, no node can take over", "solve the problems of the other candidates, or wait until one has loaded the metadata"));
         }
         if (status.leader().isPresent() && !external && layout.spareVotes() < 1) {
-            problems.addFirst(ProblemId.NO_SPARE_VOTE.problem("only " + String.join(", ", layout.voting())
-                    + " can vote: if one of them fails now, the file system stops. Bring back the other nodes"));
+            problems.addFirst(ProblemId.NO_SPARE_VOTE.problem(Problem.CLUSTER, "only " + String.join(", ", layout.voting())
+                    + " can vote: if one of them fails now, the file system stops", "bring back the other nodes"));
         }
-        problems.sort(Comparator.comparing(problem -> problem.id().impact()));
+        problems = ProblemOrder.causesFirst(problems);
         Redundancy answer = whyNotRedundant(layout, problems)
                 .map(reason -> new Redundancy(false, reason))
                 .orElse(new Redundancy(true, "the cluster can lose any one host"));

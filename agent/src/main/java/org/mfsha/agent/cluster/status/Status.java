@@ -17,7 +17,7 @@ import java.util.Set;
  * @param virtualIpHolder the node that has the virtual IP on an interface whose link is up, if known
  * @param nodes all members, candidates first
  * @param lastTakeover the most recent takeover
- * @param problems the problems that need an operator's attention, the most urgent first
+ * @param problems the problems that need an operator's attention, the most urgent first, but each after its causes
  * @param pause the current failover pause, if any
  * @param synchronous the state of synchronous replication as last reported by the leader; empty if it is disabled
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
@@ -44,6 +44,8 @@ public record Status(
             ProblemId.NO_SPARE_VOTE,
             ProblemId.CHUNKS_REVERTED,
             ProblemId.REPLIES_LOST,
+            ProblemId.INTERPOSER_UNVERIFIED,
+            ProblemId.CHUNK_REPAIR_DISABLED,
             ProblemId.CONFIG_ERROR,
             ProblemId.CONFIG_PROBLEM,
             ProblemId.ACCOUNT_UNRESOLVED,
@@ -72,7 +74,7 @@ public record Status(
     public Status forRelease(String release) {
         List<Problem> known = problems.stream()
                 .map(problem -> ADDED_AFTER_0_4.contains(problem.id())
-                        ? ProblemId.AGENT_OUTDATED.problem("[" + problem.id().label() + "] " + problem.message())
+                        ? ProblemId.AGENT_OUTDATED.problem(problem.subject(), "[" + problem.id().label() + "] " + problem.summary(), problem.remedy())
                         : problem)
                 .toList();
         return release.matches("0\\.4\\.[0-9]+") ? with(lastTakeover, known, redundancy) : this;

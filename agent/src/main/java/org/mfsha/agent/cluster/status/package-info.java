@@ -10,6 +10,8 @@
  *
  * <p>To report a new problem, add a row to {@link org.mfsha.agent.cluster.status.ProblemId} and describe it in
  * {@code docs/reference/problems.md}. Return the {@link org.mfsha.agent.cluster.status.Problem} from the component that
- * detects it; the status, {@code mfsha doctor}, the health checks, the metrics and the alerts then follow the row.
+ * detects it, and add that component to the {@link org.mfsha.agent.cluster.status.ProblemRegistry}. A task of the
+ * leader is registered automatically. The status, {@code mfsha doctor}, the health checks, the metrics and the alerts
+ * then follow the row. If the problem causes others, add it to {@link org.mfsha.agent.cluster.status.ProblemOrder}.
  */
 package org.mfsha.agent.cluster.status;

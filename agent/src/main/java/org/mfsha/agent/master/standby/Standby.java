@@ -19,6 +19,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.storage.RejectedEntries;
@@ -137,7 +139,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
                 emergencySaves.check();
             }
             master.interposer().attach(pid);
-            master.interposerProblem().ifPresent(message -> LOG.log(Level.WARNING, "{0}", message));
+            master.interposerProblem().ifPresent(found -> LOG.log(Level.WARNING, "{0}", found.message()));
             // The gate has renamed the changelog and removed its own files.
             DurableFile.fsyncDirectory(replica.directory());
             SyncedCheckpoint.update(replica.directory());
@@ -321,27 +323,33 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     }
 
     /**
-     * Returns a message for the operator if this standby is impaired, for example if a takeover by it would affect
+     * Returns a problem if this standby is impaired, for example if a takeover by it would affect
      * clients. Does not block.
      */
-    public Optional<String> problem() {
+    public Optional<Problem> problem() {
         List<String> unsupported = takeoverEntries.unrecognized();
         List<String> exceeded = takeoverEntries.exceededLimits();
+String effect = "the replica is complete, but after a takeover clients may lose their open files or wait up to"
+ + " two minutes to write";
         if (unsupported.isEmpty() && !exceeded.isEmpty()) {
-            return Optional.of("this standby cannot track all " + String.join(" and ", exceeded)
-                    + " because there are too many: the replica is complete, but after a takeover clients may lose"
-                    + " their open files or wait up to two minutes to write; reduce their number");
+            return Optional.of(ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
+"the standby cannot track all " + String.join(" and ", exceeded) + " because there are too many",
+effect,
+"reduce their number"));
         }
         if (unsupported.isEmpty() && !filter.isComplete()) {
             return Optional.of(
-                    "this standby has stopped tracking file locks, probably because there were too many, so a"
-                            + " flock conversion can force a rebuild of its replica: restart this node's agent");
+                    ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
+"the standby has stopped tracking file locks, probably because there were too many",
+"a flock conversion can force a rebuild of its replica",
+"restart its agent"));
         }
         return unsupported.isEmpty()
                 ? Optional.empty()
-                : Optional.of("MooseFS on this node is newer than mfsha, which does not support "
-                        + String.join(", ", unsupported) + ": the replica is complete, but after a takeover clients"
-                        + " may lose their open files or wait up to two minutes to write; upgrade mfsha");
+                : Optional.of(ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
+"MooseFS is newer than mfsha, which does not support " + String.join(", ", unsupported),
+effect,
+"upgrade mfsha"));
     }
 
     /** Returns the log position without the takeover entries, because they are removed again if the takeover fails. */

@@ -239,7 +239,7 @@ public final class UnmanagedMaster {
         try {
             Optional<MasterProcess> running = master();
             if (running.isPresent()) {
-                return running.get().portMismatch(config.ports()).map(ProblemId.CONFIG_ERROR::problem);
+                return running.get().portMismatch(config.ports());
             }
             if (adoptable && !lastSearchError.isEmpty()) {
                 throw new IOException(lastSearchError);
@@ -247,7 +247,7 @@ public final class UnmanagedMaster {
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(
-                    ProblemId.CHECK_FAILED.problem("could not check the unmanaged mfsmaster: " + Failures.message(e)));
+                    ProblemId.CHECK_FAILED.local("could not check the unmanaged mfsmaster", Failures.message(e), "run `mfsha doctor` as root"));
         }
     }
 

@@ -450,13 +450,15 @@ public final class Recovery implements AutoCloseable {
     /** Returns the failure of the proxy, if any. It is listed for as long as this node is serving. */
     public Optional<Problem> proxyProblem() {
         return failure()
-                .map(reason -> "the recovery proxy failed, so appends may have been overwritten: " + reason)
-                .map(ProblemId.RECOVERY_PROXY_FAILED::problem);
+                .map(reason -> ProblemId.RECOVERY_PROXY_FAILED.local(
+"the recovery proxy failed, so appends may have been overwritten",
+reason,
+"run `mfsha doctor` on the leader, and check the files that were being appended to"));
     }
 
     /** Returns the error, if any, that hides the progress of the registration. */
     public Optional<Problem> registrationProblem() {
-        return running.flatMap(current -> current.monitor().problem()).map(ProblemId.TASK_FAILED::problem);
+        return running.flatMap(current -> current.monitor().problem());
     }
 
     /**

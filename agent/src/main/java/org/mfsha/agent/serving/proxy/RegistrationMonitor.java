@@ -12,6 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
@@ -87,8 +89,8 @@ final class RegistrationMonitor {
     }
 
     /** Returns the error, if any, that prevents the monitor from reading the progress. */
-    Optional<String> problem() {
-        return problem;
+    Optional<Problem> problem() {
+        return problem.map(summary -> ProblemId.TASK_FAILED.local(summary, "upgrade mfsha to a release that supports this MooseFS"));
     }
 
     /**

@@ -51,9 +51,9 @@ final class DoctorReportTest {
     void omitsProblemsOfTheAgentOnlyIfAnotherCheckReportsTheirId() {
         var rotation = new KeyCheck("ab", true, "");
         List<Problem> problems = List.of(
-                ProblemId.KEY_ROTATION_UNFINISHED.problem("in other words"),
-                ProblemId.NODE_UNREACHABLE.problem("m2"),
-                ProblemId.NODE_UNREACHABLE.problem("w1"));
+                ProblemId.KEY_ROTATION_UNFINISHED.problem(Problem.CLUSTER, "in other words", ""),
+                ProblemId.NODE_UNREACHABLE.problem(Problem.CLUSTER, "m2", ""),
+                ProblemId.NODE_UNREACHABLE.problem(Problem.CLUSTER, "w1", ""));
         var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
         assertThat(DoctorReport.of(List.of(agent, rotation)).findings())
@@ -63,7 +63,7 @@ final class DoctorReportTest {
 
     @Test
     void leaderThatClientsCannotReachIsCritical() {
-        List<Problem> problems = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("no reply"));
+        List<Problem> problems = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem(Problem.CLUSTER, "no reply", ""));
         var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
         assertThat(DoctorReport.of(List.of(agent)).worst()).contains(Severity.CRITICAL);
@@ -87,7 +87,7 @@ final class DoctorReportTest {
         assertThat(new AgentCheck(Optional.of(status(Optional.empty(), 0, List.of())), "", true).findings())
                 .singleElement()
                 .returns(Severity.WARNING, Problem::severity);
-        var noStandby = ProblemId.NO_HOT_STANDBY.problem("there is no hot standby");
+        var noStandby = ProblemId.NO_HOT_STANDBY.problem(Problem.CLUSTER, "there is no hot standby", "");
         assertThat(new AgentCheck(Optional.of(status(Optional.of("m1"), 3, List.of(noStandby))), "", true).findings())
                 .singleElement()
                 .returns(Severity.CRITICAL, Problem::severity);
@@ -111,7 +111,7 @@ final class DoctorReportTest {
 
     @Test
     void failedCheckOfDoctorDoesNotHideFailedCheckOfAgent() {
-        List<Problem> problems = List.of(ProblemId.CHECK_FAILED.problem("could not check the exports"));
+        List<Problem> problems = List.of(ProblemId.CHECK_FAILED.problem(Problem.CLUSTER, "could not check the exports", ""));
         var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
         assertThat(DoctorReport.of(List.of(agent, new CheckFailed("clock", ""))).findings())

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.status.Problem;
 
 final class HookFilesTest {
     @TempDir
@@ -69,12 +70,12 @@ final class HookFilesTest {
         setPermissions(notExecutable, "rw-r--r--");
 
         assertThat(scan().hooks()).containsExactly(good);
-        assertThat(scan().problems())
+        assertThat(scan().problems()).map(Problem::message)
                 .containsExactly(
                         "hooks are ignored because a group can modify " + groupWritable
-                                + ": run chown root and chmod go-w on it",
+                                + "; run chown root and chmod go-w on it",
                         "hook " + notExecutable
-                                + " is not executable: run chmod 755 on it, or add a dot to its name to disable it");
+                                + " is not executable; run chmod 755 on it, or add a dot to its name to disable it");
     }
 
     @Tag("root")
@@ -106,9 +107,9 @@ final class HookFilesTest {
     void reportsUnknownHookDirectory() throws Exception {
         script("leaders/10-good");
 
-        assertThat(new HookFiles(root).problems())
+        assertThat(new HookFiles(root).problems()).map(Problem::message)
                 .containsExactly("unknown hook directory " + root.resolve("leaders")
-                        + ": the valid names are leader, redundancy, "
+                        + "; rename it to one of leader, redundancy, "
                         + "synchronous, before-switchover, before-maintenance");
     }
 

@@ -104,11 +104,11 @@ final class Snapshots {
 
     /** Returns the snapshot of a leader that lists one problem. */
     static Snapshot withProblem(ProblemId id) {
-        return of("m1", 430, id.problem("details"), node("m1", "leader", false, 0), node("m2", "standby", true, 3));
+        return of("m1", 430, id.problem(Problem.CLUSTER, "details", ""), node("m1", "leader", false, 0), node("m2", "standby", true, 3));
     }
 
     static Snapshot of(String node, long leaseMillis, NodeStatus... nodes) {
-        return of(node, leaseMillis, ProblemId.CHANGES_LOST.problem("7 changes were lost"), nodes);
+        return of(node, leaseMillis, ProblemId.CHANGES_LOST.problem(Problem.CLUSTER, "7 changes were lost", ""), nodes);
     }
 
     private static Snapshot of(String node, long leaseMillis, Problem problem, NodeStatus... nodes) {

@@ -3,6 +3,7 @@ package org.mfsha.agent.admin.readiness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 final class CheckFailureTest {
@@ -17,7 +18,7 @@ final class CheckFailureTest {
         assertThat(failure.problem()).isEmpty();
 
         failure.failed("third", 120 * SECOND);
-        assertThat(failure.problem()).hasValue(ProblemId.CHECK_FAILED.problem("could not check the exports: third"));
+        assertThat(failure.problem()).get().returns(ProblemId.CHECK_FAILED, Problem::id).returns("could not check the exports", Problem::summary).returns("third", Problem::detail);
 
         failure.clear();
         assertThat(failure.problem()).isEmpty();

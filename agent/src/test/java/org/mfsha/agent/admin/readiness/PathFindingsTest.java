@@ -14,7 +14,7 @@ final class PathFindingsTest {
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     private static final Subject STANDBY = new Subject("m2", ProblemId.CLIENT_PATH);
-    private static final Optional<String> FAILURE = Optional.of("refused");
+    private static final Optional<Problem> FAILURE = Optional.of(ProblemId.CLIENT_PATH.local("blocked", "open the port"));
 
     private final PathFindings findings = new PathFindings("m1");
 
@@ -71,7 +71,7 @@ final class PathFindingsTest {
     void reportsAreInconclusiveJustAfterAStandbyHasBeenRepaired() {
         var reports = List.of(List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", "")));
         var standby = new PathFindings.Subject("m2", ProblemId.CLIENT_PATH);
-        findings.set(standby, Optional.of("blocked"));
+        findings.set(standby, FAILURE);
 
         findings.record(standby, Optional.empty(), Duration.ZERO, MINUTE);
         assertThat(findings.isUnreachable(reports, MINUTE)).isFalse();

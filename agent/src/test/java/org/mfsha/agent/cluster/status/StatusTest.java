@@ -71,7 +71,7 @@ final class StatusTest {
                         "only 1 of 3 nodes are reachable",
                         4,
                         List.of(LEADER, STANDBY),
-                        List.of(ProblemId.CONFIG_DRIFT.problem("mfsexports.cfg differs between m1 and m2")))
+                        List.of(ProblemId.CONFIG_DRIFT.problem(Problem.CLUSTER, "mfsexports.cfg differs between m1 and m2", "")))
                 .withLastTakeover(Optional.of(TAKEOVER));
     }
 
@@ -137,7 +137,7 @@ final class StatusTest {
 
     @Test
     void textMarksCriticalProblems() {
-        List<Problem> problems = List.of(ProblemId.MASTER_HUNG.problem("no reply"));
+        List<Problem> problems = List.of(ProblemId.MASTER_HUNG.problem(Problem.CLUSTER, "no reply", ""));
 
         assertThat(StatusText.render(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), problems)))
                 .endsWith("  - CRITICAL [master-hung] no reply\n");
@@ -243,7 +243,7 @@ final class StatusTest {
 
     @Test
     void problemCannotControlTheTerminal() {
-        assertThat(ProblemId.HOOK_FAILED.problem("a\u001b[2J").message()).isEqualTo("a?[2J");
+        assertThat(ProblemId.HOOK_FAILED.problem(Problem.CLUSTER, "a\u001b[2J", "").message()).isEqualTo("a?[2J");
     }
 
     @Test
