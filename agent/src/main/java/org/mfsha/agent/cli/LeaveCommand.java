@@ -187,8 +187,7 @@ final class LeaveCommand extends AgentCommand {
     }
 
     private String setDissolved(NodeStatus node, boolean dissolved) throws CommandException {
-        var request =
-                new Api.SetMaintenance(node.name(), dissolved, CurrentUser.name(), Api.SetMaintenance.DISSOLUTION);
+        var request = Api.SetMaintenance.ofDissolution(node.name(), dissolved, CurrentUser.name());
         return agent.request(Api.MAINTENANCE, request, TIMEOUT);
     }
 

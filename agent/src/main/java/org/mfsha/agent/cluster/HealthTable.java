@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -31,9 +33,7 @@ public final class HealthTable {
 
     private final AtomicLong knownConfigVersion = new AtomicLong();
 
-    @GuardedBy("this")
-    private final Map<String, Map<String, String>> settings = new TreeMap<>();
-
+    private final ReportTable nodeReports = new ReportTable();
     private final VoterTable voters = new VoterTable();
     private volatile long installedConfigVersion;
     private volatile long installedDigest;
@@ -45,7 +45,12 @@ public final class HealthTable {
         return voters;
     }
 
-    /** Stores a node's report. */
+    /** Returns the nodes' complete reports. */
+    public ReportTable reports() {
+        return nodeReports;
+    }
+
+    /** Stores a node's health report. */
     public synchronized void accept(String node, HealthReport report) {
         configVersionExists(Math.max(report.knownConfigVersion(), report.configVersion()));
         reports.put(node, new Received(report, BootClock.nanos()));
@@ -63,25 +68,47 @@ public final class HealthTable {
         return current;
     }
 
-    /** Stores the cluster-wide settings that a peer uses. */
-    public synchronized void acceptSettings(String node, Map<String, String> values) {
-        settings.put(node, values);
-    }
-
-    /** Returns the cluster-wide settings of the reachable peers, by node name. */
-    public synchronized Map<String, Map<String, String>> settings() {
-        Map<String, Map<String, String>> reachable = new TreeMap<>(settings);
-        reachable.keySet().retainAll(current().keySet());
-        return reachable;
+    /** Returns the cluster-wide settings in the last reports of the reachable nodes, by node name. */
+    public Map<String, Map<String, String>> settings() {
+        Map<String, Map<String, String>> settings = new TreeMap<>();
+        for (String node : current().keySet()) {
+            nodeReports.latest(node).ifPresent(report -> settings.put(node, report.settingsByKey()));
+        }
+        return settings;
     }
 
     /** Returns the degradations that the reachable nodes report for the given node. */
     public List<Problem> degradationsOf(String node) {
-        return current().values().stream()
-                .flatMap(report -> report.degradations().stream())
-                .filter(degradation ->
-                        degradation.subject().equals(node) && degradation.id().scope() == Scope.DEGRADATION)
+        return current().entrySet().stream()
+                .flatMap(entry -> degradations(entry.getKey(), entry.getValue()))
+                .filter(degradation -> degradation.subject().equals(node))
                 .toList();
+    }
+
+    /** Returns the degradations that one node reports; none if it is unreachable. */
+    public List<Problem> degradationsFrom(String reporter) {
+        return Stream.ofNullable(current().get(reporter))
+                .flatMap(report -> degradations(reporter, report))
+                .toList();
+    }
+
+    /** The flags alone determine which degradations exist. The complete report only adds their descriptions. */
+    private Stream<Problem> degradations(String reporter, HealthReport report) {
+        return report.flags().stream()
+                .filter(flag -> flag.id().scope() == Scope.DEGRADATION)
+                .flatMap(flag -> describe(reporter, flag).stream());
+    }
+
+    private List<Problem> describe(String reporter, Flag flag) {
+        List<Problem> described = nodeReports.latest(reporter).stream()
+                .flatMap(report -> report.problems().stream())
+                .filter(problem -> flag.equals(new Flag(problem.subject(), problem.id())))
+                .toList();
+        if (!described.isEmpty()) {
+            return described;
+        }
+        String summary = reporter + " has detected " + flag.id().label() + ", but its report has not arrived";
+        return List.of(flag.id().problem(flag.node(), summary, "run `mfsha status` on " + reporter));
     }
 
     /**
@@ -105,7 +132,7 @@ public final class HealthTable {
         for (Node candidate : cluster.candidates()) {
             Received latest = reports.get(candidate.name());
             if (latest != null
-                    && latest.report().degradations().stream()
+                    && latest.report().flags().stream()
                             .anyMatch(found -> found.id() == ProblemId.STANDBY_TRACKING_INCOMPLETE)) {
                 return false;
             }

@@ -25,7 +25,6 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final PeerTable peers;
     private final PauseTracker pauses;
     private final KnownConnections connections;
-    private final RecoveryTracker recoveries;
     private final PeerIncarnations incarnations;
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
@@ -34,6 +33,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private volatile Consumer<Event> electionListener = _ -> {};
 
     private volatile BiConsumer<String, String> keyListener = (_, _) -> {};
+    private volatile BiConsumer<NodeId, Long> reportListener = (_, _) -> {};
     private volatile Optional<DeletionProtocol> deletions = Optional.empty();
 
     /** Decides from which nodes messages are accepted. */
@@ -48,13 +48,11 @@ public final class MessageDispatcher implements Consumer<Received> {
             PeerTable peers,
             PauseTracker pauses,
             KnownConnections connections,
-            RecoveryTracker recoveries,
             PeerIncarnations incarnations,
             SenderFilter filter) {
         this.peers = peers;
         this.pauses = pauses;
         this.connections = connections;
-        this.recoveries = recoveries;
         this.incarnations = incarnations;
         this.filter = filter;
     }
@@ -98,6 +96,11 @@ public final class MessageDispatcher implements Consumer<Received> {
         keyListener = listener;
     }
 
+    /** Sets the receiver of the versions of the peers' reports. */
+    void setReportListener(BiConsumer<NodeId, Long> listener) {
+        reportListener = listener;
+    }
+
     @Override
     public void accept(Received received) {
         var from = new NodeId(received.sender());
@@ -118,32 +121,17 @@ public final class MessageDispatcher implements Consumer<Received> {
                         }
                     }
                 }
-                case PeerMessage.Heartbeat(long settingsHash, var status) -> {
-                    if (filter.contains(from)) {
-                        peers.accept(from, received.incarnation(), status, filter.acceptsFrom(from, settingsHash));
-                    } else {
-                        nonMembers.accept(from, received.incarnation(), status, filter.acceptsFrom(from, settingsHash));
-                    }
-                    electionListener.accept(new Event.HeartbeatReceived(from));
-                }
+                case PeerMessage.Heartbeat heartbeat -> onHeartbeat(from, received.incarnation(), heartbeat);
+                case PeerMessage.Legacy message -> onLegacyMessage(from, received.incarnation(), message);
                 case PeerMessage.PauseUpdate(long settingsHash, var notice) -> {
                     if (filter.contains(from) && filter.acceptsFrom(from, settingsHash)) {
                         pauses.accept(from, notice);
                     }
                 }
-                case PeerMessage.RecoveryReport report -> {
-                    if (filter.contains(from)) {
-                        recoveries.accept(report);
-                    }
-                }
                 case PeerMessage.HealthReport report -> {
                     if (filter.contains(from)) {
+                        reportListener.accept(from, report.reportVersion());
                         health.accept(from.name(), report);
-                    }
-                }
-                case PeerMessage.SettingsReport(var values) -> {
-                    if (filter.contains(from)) {
-                        health.acceptSettings(from.name(), values);
                     }
                 }
                 case PeerMessage.VoterReport report -> {
@@ -164,6 +152,24 @@ public final class MessageDispatcher implements Consumer<Received> {
             }
         } catch (IOException | IllegalArgumentException e) { // For example, an invalid address.
             LOG.log(Level.WARNING, "ignoring invalid message from {0}: {1}", from, e.getMessage());
+        }
+    }
+
+    private void onHeartbeat(NodeId from, long incarnation, PeerMessage.Heartbeat heartbeat) {
+        PeerTable table = filter.contains(from) ? peers : nonMembers;
+        table.accept(from, incarnation, heartbeat.status(), filter.acceptsFrom(from, heartbeat.settingsHash()));
+        electionListener.accept(new Event.HeartbeatReceived(from));
+    }
+
+    private void onLegacyMessage(NodeId from, long incarnation, PeerMessage.Legacy message) {
+        if (message instanceof PeerMessage.LegacyHeartbeat legacy) {
+            onHeartbeat(from, incarnation, legacy.heartbeat());
+        }
+        if (filter.contains(from)) {
+            health.reports().onLegacyMessage(from.name(), message, BootClock.nanos());
+            if (message instanceof PeerMessage.LegacyHealth legacy) {
+                health.accept(from.name(), legacy.health());
+            }
         }
     }
 }

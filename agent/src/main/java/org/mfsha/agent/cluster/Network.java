@@ -13,11 +13,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.codec.LegacyReports;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyRing;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -37,8 +40,8 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Message;
 
 /**
- * Sends messages to the other nodes: unreliable datagrams for election messages and status updates, and streams for
- * requests. Thread-safe.
+ * Sends messages to the other nodes: unreliable datagrams for election messages and heartbeats, and streams for
+ * reports and requests. Thread-safe.
  */
 public final class Network implements AutoCloseable {
     /** Short timeouts, because a takeover should not wait for a node that is down or slow to respond. */
@@ -74,6 +77,7 @@ public final class Network implements AutoCloseable {
     private final DatagramTransport transport;
     private final StreamClient streams;
     private final StreamClient remoteStreams;
+    private final ReportExchange reports;
 
     /**
      * Binds the agent's port and starts passing received datagrams to the dispatcher.
@@ -100,6 +104,9 @@ public final class Network implements AutoCloseable {
         this.transport = new DatagramTransport(listenAddresses, peers(), security, dispatcher);
         this.streams = new StreamClient(self.name(), keys, REQUEST_LIMITS);
         this.remoteStreams = new StreamClient(self.name(), keys, REMOTE_LIMITS);
+        this.reports = new ReportExchange(
+                self.name(), health.reports(), node -> request(node, ReportExchange.REQUEST, new byte[0]));
+        dispatcher.setReportListener(reports::onAnnounced);
     }
 
     /** Sends an election message from this node's core. */
@@ -126,10 +133,20 @@ public final class Network implements AutoCloseable {
     /**
      * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have
      * missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
+     *
+     * @param checks sent to the members before the heartbeat
+     * @param report sent only to members that cannot fetch it
      */
-    public void broadcastHeartbeat(PeerStatus status) {
+    public void broadcastHeartbeat(PeerStatus status, HealthReport checks, NodeReport report) {
         broadcast(_ -> new PeerMessage.NewestKey(keys.all().getFirst().fingerprint()));
-        broadcast(settingsHash -> new PeerMessage.Heartbeat(settingsHash, status));
+        for (Node node : members.cluster().peers()) {
+            var peer = new NodeId(node.name());
+            var heartbeat = new PeerMessage.Heartbeat(peerFilter.settingsHashFor(peer), status);
+            List<PeerMessage> messages = health.voters().needsLegacyMessages(node)
+                    ? LegacyReports.split(members.cluster().self().name(), heartbeat, checks, report)
+                    : List.of(checks, heartbeat);
+            messages.forEach(message -> send(peer, message));
+        }
         for (NodeId node : nonMembers.reachableWithRole(Role.REMOTE)) {
             send(node, new PeerMessage.Heartbeat(peerFilter.settingsHashFor(node), status));
         }
@@ -182,7 +199,14 @@ public final class Network implements AutoCloseable {
     }
 
     /** Starts to accept requests from other nodes on each address. The caller must close the returned servers. */
-    public List<StreamServer> serve(StreamHandler handler) {
+    public List<StreamServer> serve(StreamHandler others) {
+        StreamHandler handler = (request, body, response) -> {
+            if (request.equals(ReportExchange.REQUEST)) {
+                reports.respond(response);
+            } else {
+                others.handle(request, body, response);
+            }
+        };
         return listenAddresses.stream()
                 .map(local -> new StreamServer(
                         local,

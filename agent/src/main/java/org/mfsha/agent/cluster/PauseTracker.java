@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PauseNotice;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -57,6 +58,13 @@ public final class PauseTracker {
                 .min((one, other) -> Boolean.compare(isHolding(one), isHolding(other)));
     }
 
+    private Optional<PauseNotice> describedBy(ReportTable reports) {
+        return mostAuthoritative().map(notice -> reports.latest(notice.leader().name())
+                .flatMap(NodeReport::pauseFailure)
+                .map(notice::describedAs)
+                .orElse(notice));
+    }
+
     private synchronized Stream<PauseNotice> fresh() {
         return received.values().stream().filter(ReceivedNotice::isFresh).map(ReceivedNotice::notice).toList().stream();
     }
@@ -65,17 +73,22 @@ public final class PauseTracker {
         return notice.phase() == PauseView.Phase.VOTER_PAUSED;
     }
 
-    /** Returns the state of the pause for the cluster status. */
+    /** Returns the state of the pause. */
     public Optional<PauseStatus> status() {
         return mostAuthoritative().map(PauseTracker::status);
+    }
+
+    /** Returns the state of the pause, with the leader's own description of a failure. */
+    public Optional<PauseStatus> status(ReportTable reports) {
+        return describedBy(reports).map(PauseTracker::status);
     }
 
     /**
      * Returns a problem if a failure has occurred to which the cluster does not react because of {@code mfsha pause}.
      * If mfsmaster itself has failed, the problem is an outage.
      */
-    public Optional<Problem> problem() {
-        return mostAuthoritative().flatMap(notice -> problem(notice).map(found -> new Problem(found.id(), found.subject(),
+    public Optional<Problem> problem(ReportTable reports) {
+        return describedBy(reports).flatMap(notice -> problem(notice).map(found -> new Problem(found.id(), found.subject(),
 "the cluster is paused " + status(notice).formatExpiry() + ", and " + found.summary(), found.detail(), found.remedy())));
     }
 

@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -17,9 +16,8 @@ public final class RecoveryTracker {
     private final ConcurrentNavigableMap<Long, RecoveryStatus> byEpoch = new ConcurrentSkipListMap<>();
 
     /** Stores a report from this node or a peer, unless a newer one is already stored. Does not block. */
-    public void accept(RecoveryReport report) {
-        byEpoch.merge(
-                report.epoch(), report.status(), (known, received) -> isOutdated(received, known) ? known : received);
+    public void accept(long epoch, RecoveryStatus status) {
+        byEpoch.merge(epoch, status, (known, received) -> isOutdated(received, known) ? known : received);
     }
 
     private static boolean isOutdated(RecoveryStatus received, RecoveryStatus known) {
@@ -27,7 +25,7 @@ public final class RecoveryTracker {
     }
 
     /** Returns the latest state of the recovery after the takeover of this epoch; empty if none was reported. */
-    public Optional<RecoveryStatus> of(long epoch) {
+    Optional<RecoveryStatus> of(long epoch) {
         return Optional.ofNullable(byEpoch.get(epoch));
     }
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -27,7 +26,7 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 /**
- * Stores all takeovers known to this node. Takeovers by other nodes are learned from their heartbeats. Lost changelog
+ * Stores all takeovers known to this node. Takeovers by other nodes are learned from their reports. Lost changelog
  * entries are added to the record of the takeover that lost them. Thread-safe.
  */
 public final class TakeoverHistory {
@@ -45,8 +44,6 @@ public final class TakeoverHistory {
 
     @GuardedBy("this")
     private final TreeMap<Long, TakeoverRecord> byEpoch = new TreeMap<>();
-
-    private List<String> lastReceived = List.of();
 
     private TakeoverHistory(RecordFile<TakeoverRecord> file, LostChangeStore losses) throws IOException {
         this.file = file;
@@ -119,24 +116,12 @@ public final class TakeoverHistory {
     }
 
     /**
-     * Serializes a takeover for a heartbeat: one line that fits into a datagram, without its losses and its recovery.
-     * If a warning or long names leave too little room, the first phases are combined.
+     * Returns the latest takeover for a node's report, if that node has performed it. Each node records the lost changes
+     * and the recovery itself, so they are omitted.
      */
-    public static String serialize(TakeoverRecord record) {
-        TakeoverRecord shortened = record.withLost(List.of(), 0).withRecovery(Optional.empty());
-        while (RecordFile.toLine(shortened).length() > PeerCodec.MAX_TAKEOVER_BYTES
-                && shortened.phases().size() > 1) {
-            shortened = shortened.withFirstPhasesCombined();
-        }
-        return RecordFile.toLine(shortened);
-    }
-
-    /** Adds serialized takeovers from the peers' heartbeats, which repeat them. Must be called from a single thread. */
-    public void addSerialized(List<String> lines) {
-        if (!lines.equals(lastReceived)) {
-            lastReceived = lines;
-            lines.forEach(line -> file.parse(line).ifPresent(this::add));
-        }
+    public Optional<TakeoverRecord> reportedBy(String node) {
+        return last().filter(takeover -> takeover.leader().equals(node))
+                .map(takeover -> takeover.withLost(List.of(), 0).withRecovery(Optional.empty()));
     }
 
     /**
@@ -214,6 +199,7 @@ public final class TakeoverHistory {
                 false,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -227,7 +213,7 @@ public final class TakeoverHistory {
         Instant since = Instant.now().minus(Duration.ofDays(7));
         return byEpoch.values().stream()
                 .filter(takeover -> takeover.startedAt().isAfter(since))
-                .anyMatch(takeover -> takeover.warning().orElse("").contains(TakeoverRecord.UNVERIFIED_CHUNKS));
+                .anyMatch(TakeoverRecord::mayHaveUnverifiedChunks);
     }
 
     /**

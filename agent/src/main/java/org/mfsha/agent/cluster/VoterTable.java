@@ -61,6 +61,12 @@ public final class VoterTable {
                 .anyMatch(latest -> latest != null && !latest.report().knowsPlaceholders());
     }
 
+    /** Returns whether a node, even an unreachable one, last ran a release that does not fetch reports. */
+    boolean needsLegacyMessages(Node node) {
+        Received latest = reports.get(node.name());
+        return latest != null && !latest.report().fetchesReports();
+    }
+
     /** Returns whether all other voters are reachable, and none has ever accepted an epoch. */
     public boolean isNew(ClusterConfig cluster) {
         return otherVoters(cluster).allMatch(node -> reports(node, report -> !report.established()));

@@ -71,6 +71,7 @@ public final class GuardedMaster implements AutoCloseable {
     private final CompletableFuture<Void> virtualIpAdded = new CompletableFuture<>();
     private final CompletableFuture<Void> initialized = new CompletableFuture<>();
     private final CompletableFuture<String> exited = new CompletableFuture<>();
+    private volatile boolean exitedOnSigkill;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Void>> pendingShortens = new ConcurrentHashMap<>();
     private final VirtualIpRemover virtualIpRemover;
@@ -185,6 +186,11 @@ reason,
      */
     public CompletableFuture<String> exited() {
         return exited;
+    }
+
+    /** Returns whether SIGKILL has ended mfsmaster. The result is final once {@link #exited()} has completed. */
+    public boolean hasExitedOnSigkill() {
+        return exitedOnSigkill;
     }
 
     /**
@@ -377,6 +383,7 @@ reason,
                         Optional.ofNullable(pendingShortens.remove(Long.parseLong(fields[1])))
                                 .ifPresent(acknowledged -> acknowledged.complete(null));
                     case "exited" -> {
+                        exitedOnSigkill = fields[1].equals("signal 9");
                         reason = "mfsmaster exited (" + fields[1] + "): " + cause(fields[1]);
                         exitReported = true;
                     }

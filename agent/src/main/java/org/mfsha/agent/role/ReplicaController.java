@@ -19,7 +19,7 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -371,8 +371,8 @@ public final class ReplicaController
 
     @Override
     public Optional<Duration> registrationDuration() {
-        return report.recovery()
-                .map(RecoveryReport::status)
+        return report.serving()
+                .map(Serving::recovery)
                 .filter(status -> status.phase() == RecoveryStatus.Phase.REGISTRATION)
                 .map(status -> Duration.ofMillis(status.elapsedMillis()));
     }

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.master.SwapWarning;
@@ -116,12 +116,12 @@ public final class ReplicaReport {
         return lifecycle.state().ifServing().flatMap(ActiveMaster::meanReplyWaitMicros);
     }
 
-    /** Returns the state of the recovery after this node's takeover, or empty if this node is not serving. */
-    public Optional<RecoveryReport> recovery() {
+    /** Returns the leader's part of this node's report, or empty if this node is not serving. */
+    public Optional<Serving> serving() {
         return lifecycle
                 .state()
                 .ifServing()
-                .map(activeMaster -> new RecoveryReport(activeMaster.takeoverEpoch(), activeMaster.recovery()));
+                .map(activeMaster -> new Serving(activeMaster.takeoverEpoch(), activeMaster.recovery()));
     }
 
     /** Returns the address and mount point of each client session in this node's standby. */

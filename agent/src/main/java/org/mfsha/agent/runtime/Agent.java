@@ -27,7 +27,6 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.VoterTable;
@@ -122,9 +121,8 @@ public final class Agent implements AutoCloseable {
         var members = new Members(config, voterState.memberSet());
         var peerFilter = new PeerFilter(config, settings, members);
         var peers = new PeerTable();
-        var recoveries = new RecoveryTracker();
         var incarnations = new PeerIncarnations(dataPath);
-        this.dispatcher = new MessageDispatcher(peers, pauses, connections, recoveries, incarnations, peerFilter);
+        this.dispatcher = new MessageDispatcher(peers, pauses, connections, incarnations, peerFilter);
         var network = new Network(members, peerFilter, keys, incarnation, dispatcher);
         var deletions = new DeletionProtocol(
                 new DeletionEnvironment(members, view, network),
@@ -194,8 +192,8 @@ public final class Agent implements AutoCloseable {
                 },
                 failed::countDown);
 
-        this.heartbeats = new HeartbeatSender(cluster, node, pauses, recoveries, dispatcher.voters());
-        this.status = new StatusCollector(cluster, node, pauses, recoveries, cluster.problems()::list);
+        this.heartbeats = new HeartbeatSender(cluster, node, pauses, dispatcher.voters());
+        this.status = new StatusCollector(cluster, node, pauses, cluster.problems()::list);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);

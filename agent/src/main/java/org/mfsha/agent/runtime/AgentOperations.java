@@ -158,7 +158,7 @@ final class AgentOperations {
      * down. The core repeats the request after the next delay.
      */
     void failBack(NodeId target) {
-        if (node.recovery().filter(report -> report.status().active()).isEmpty()
+        if (node.serving().filter(serving -> serving.recovery().active()).isEmpty()
                 && !permits.isRestartPending(BootClock.nanos())) {
             switchover.failBack(target, () -> requireSamePriorities(target), () -> {
                 Optional<String> refusal =

@@ -27,13 +27,12 @@ import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.StepDown;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.StreamHandler;
@@ -144,8 +143,7 @@ final class Candidate implements LocalNode {
                 Optional.of(replica),
                 Optional.of(virtualIpMonitor),
                 Optional.of(maintenance),
-                dissolution::blocker,
-                cluster.history());
+                dissolution::blocker);
         registerProblemSources(cluster.problems());
     }
 
@@ -257,16 +255,17 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public PeerStatus heartbeat() {
+    public HeartbeatBuilder.State state() {
         return heartbeat.build();
     }
 
     @Override
-    public HealthReport healthReport() {
-        return readiness.report(
+    public ReadinessMonitor.Results checks() {
+        return readiness.results(
                 Optional.of(configSync),
                 virtualIpMonitor.hardwareAddresses(),
-                replica.leader().lease().recentTermination().orElse(""));
+                replica.leader().lease().recentTermination()
+                        .map(reason -> ProblemId.MASTER_TERMINATED.local(reason, "see `journalctl -u mfsha` on that node")));
     }
 
     @Override

@@ -7,11 +7,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.core.NodeId;
@@ -34,12 +32,11 @@ final class HeartbeatBuilder {
     private final Optional<VirtualIpMonitor> virtualIpMonitor;
     private final Optional<Maintenance> maintenance;
     private final Supplier<Optional<String>> dissolved;
-    private final TakeoverHistory history;
     private final String self;
     private final MasterPorts ports;
-    private volatile Optional<SerializedTakeover> cachedTakeover = Optional.empty();
 
-    private record SerializedTakeover(TakeoverRecord takeover, String line) {}
+    /** This node's status, and the description of its {@link PeerStatus#notReadyId} for the report. */
+    record State(PeerStatus status, String notReadyReason) {}
 
     /**
      * Creates the builder of the status that this node reports in its heartbeats.
@@ -58,8 +55,7 @@ final class HeartbeatBuilder {
             Optional<ReplicaController> replica,
             Optional<VirtualIpMonitor> virtualIpMonitor,
             Optional<Maintenance> maintenance,
-            Supplier<Optional<String>> dissolved,
-            TakeoverHistory history) {
+            Supplier<Optional<String>> dissolved) {
         this.view = view;
         this.self = self;
         this.ports = ports;
@@ -68,10 +64,9 @@ final class HeartbeatBuilder {
         this.virtualIpMonitor = virtualIpMonitor;
         this.maintenance = maintenance;
         this.dissolved = dissolved;
-        this.history = history;
     }
 
-    PeerStatus build() {
+    State build() {
         Coordinator.View current = view.get();
         long now = BootClock.nanos();
         Role role = Role.of(
@@ -95,7 +90,7 @@ final class HeartbeatBuilder {
         if (mayTakeOver && !hot && blockers.isEmpty() && current.leading().isEmpty()) {
             blockers.add(new Condition(Reason.CATCHING_UP, BECOMING_READY));
         }
-        return new PeerStatus(
+        var status = new PeerStatus(
                 inMaintenance ? Role.MAINTENANCE : role,
                 current.leader().isPresent() ? current.leaderEpoch() : 0,
                 current.localStatus().position(),
@@ -103,7 +98,6 @@ final class HeartbeatBuilder {
                 current.voterState().accepted().records().isEmpty()
                         && replica.map(ReplicaController::isBlank).orElse(true),
                 hot,
-                blockers.stream().map(Condition::message).collect(Collectors.joining("; ")),
                 virtualIpMonitor.map(VirtualIpMonitor::isAssignedWithLink).orElse(false),
                 virtualIpMonitor.map(VirtualIpMonitor::hardwareAddress).orElse(""),
                 replica.map(local -> local.report().masterVersion()).orElse(""),
@@ -112,12 +106,12 @@ final class HeartbeatBuilder {
                 current.leaseUntil()
                         .map(until -> Math.max(0, until - now) / 1_000_000)
                         .orElse(0L),
-                localTakeover(),
                 replica.map(local -> local.report()
                                 .unreplayedBefore(
                                         current.localStatus().position().version()))
                         .orElse(0L),
                 blockers.isEmpty() ? "" : RecordJson.label(blockers.getFirst().reason()));
+        return new State(status, blockers.stream().map(Condition::message).collect(Collectors.joining("; ")));
     }
 
     /** Returns the maintenance mode, if it is on, and the most important other reason not to take over. */
@@ -152,23 +146,5 @@ final class HeartbeatBuilder {
                 + (ineligible.canBeForced()
                         ? " (or run `mfsha failover` on " + self + " to accept the data loss)"
                         : "");
-    }
-
-    /**
-     * Returns the latest takeover in serialized form if this node performed it. The result is cached, because it is
-     * sent twice a second.
-     */
-    private Optional<String> localTakeover() {
-        Optional<TakeoverRecord> latest = history.last().filter(this::isLocal);
-        Optional<SerializedTakeover> cached = cachedTakeover;
-        if (!cached.map(SerializedTakeover::takeover).equals(latest)) {
-            cached = latest.map(takeover -> new SerializedTakeover(takeover, TakeoverHistory.serialize(takeover)));
-            cachedTakeover = cached;
-        }
-        return cached.map(SerializedTakeover::line);
-    }
-
-    private boolean isLocal(TakeoverRecord takeover) {
-        return takeover.leader().equals(self);
     }
 }

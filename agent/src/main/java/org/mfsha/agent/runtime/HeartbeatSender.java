@@ -3,33 +3,35 @@ package org.mfsha.agent.runtime;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.linux.BootClock;
 
-/** Sends this node's periodic messages to its peers, and records the takeovers that they report. Not thread-safe. */
+/** Publishes this node's report, sends its heartbeats, and records the takeovers of all nodes. Not thread-safe. */
 final class HeartbeatSender {
     private static final Logger LOG = System.getLogger(HeartbeatSender.class.getName());
 
     private final Cluster cluster;
     private final LocalNode node;
     private final PauseTracker pauses;
-    private final RecoveryTracker recoveries;
+    private final RecoveryTracker recoveries = new RecoveryTracker();
     private final VoterTable voters;
 
-    HeartbeatSender(
-            Cluster cluster, LocalNode node, PauseTracker pauses, RecoveryTracker recoveries, VoterTable voters) {
+    HeartbeatSender(Cluster cluster, LocalNode node, PauseTracker pauses, VoterTable voters) {
         this.cluster = cluster;
         this.node = node;
         this.pauses = pauses;
-        this.recoveries = recoveries;
         this.voters = voters;
     }
 
@@ -42,32 +44,52 @@ final class HeartbeatSender {
             if (voter.lost()) {
                 return; // Commands such as step-down would count a node that sends heartbeats towards the quorum.
             }
-            PeerStatus now = node.heartbeat();
+            HeartbeatBuilder.State state = node.state();
+            PeerStatus now = state.status();
             if (now.role() == Role.LEADER) {
                 cluster.peers().recordLeaderClock(now.epoch(), now.wallMillis());
             }
-            PeerMessage health = node.healthReport();
-            Config config = cluster.members().config();
-            var settings = new PeerMessage.SettingsReport(
-                    SharedSettings.of(config).summary(config.cluster().self().kind()));
-            cluster.network().broadcast(_ -> settings);
-            cluster.network().broadcast(_ -> health);
+            ReadinessMonitor.Results checks = node.checks();
             Optional<PauseNotice> pause = pauses.localNotice();
-            cluster.network().broadcastHeartbeat(now);
-            pause.ifPresent(notice ->
-                    cluster.network().broadcast(settingsHash -> new PeerMessage.PauseUpdate(settingsHash, notice)));
-            node.recovery().ifPresent(report -> {
-                recoveries.accept(report);
-                cluster.network().broadcast(_ -> report);
-            });
-            // Not done on receipt: it writes to disk, which would block the thread that receives election messages.
-            cluster.history()
-                    .addSerialized(cluster.peers().reachable().stream()
-                            .flatMap(peer -> peer.takeover().stream())
-                            .toList());
-            recoveries.recordIn(cluster.history());
+            NodeReport report = buildReport(state, checks, pause);
+            long version = cluster.health().reports().publish(self().name(), report, BootClock.nanos());
+            HealthReport health = checks.health().announcing(version);
+            cluster.health().accept(self().name(), health);
+            cluster.network().broadcastHeartbeat(now, health, report);
+            pause.map(PauseNotice::withoutDetails)
+                    .ifPresent(
+                            notice -> cluster.network().broadcast(hash -> new PeerMessage.PauseUpdate(hash, notice)));
+            recordTakeovers();
         } catch (RuntimeException e) {
             LOG.log(Level.ERROR, "could not send heartbeats", e);
         }
+    }
+
+    private NodeReport buildReport(
+            HeartbeatBuilder.State state, ReadinessMonitor.Results checks, Optional<PauseNotice> pause) {
+        return new NodeReport(
+                checks.problems(),
+                NodeReport.NotReady.of(state.status().notReadyId(), state.notReadyReason()),
+                checks.silentEndpoints(),
+                NodeReport.Setting.listOf(
+                        SharedSettings.of(cluster.members().config()).summary(self().kind())),
+                pause.map(PauseNotice::problem).filter(problem -> !problem.isEmpty()),
+                cluster.history().reportedBy(self().name()),
+                node.serving());
+    }
+
+    /** This is not done on receipt, because it writes to the disk, which must not delay messages or reports. */
+    private void recordTakeovers() {
+        for (Node member : cluster.members().cluster().nodes()) {
+            cluster.health().reports().latest(member.name()).ifPresent(report -> {
+                report.takeover().ifPresent(cluster.history()::add);
+                report.serving().ifPresent(serving -> recoveries.accept(serving.epoch(), serving.recovery()));
+            });
+        }
+        recoveries.recordIn(cluster.history());
+    }
+
+    private Node self() {
+        return cluster.members().cluster().self();
     }
 }

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.status.RecordFile;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.serving.PhaseTimer;
 import org.mfsha.core.Membership;
@@ -72,8 +73,9 @@ final class JitWarmup {
                 false,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
-        TakeoverHistory.serialize(record);
+        RecordJson.parse(TakeoverRecord.class, RecordFile.toLine(record));
     }
 
     private void elect() {

@@ -99,6 +99,7 @@ final class LocalChunkserver {
                 .flatMap(TakeoverRecord::listeningAt);
         return listeningAt.isEmpty()
                 || now.isBefore(listeningAt.get().plus(MASTER_STARTUP))
+                || status.leader().filter(status::lacksReportOf).isPresent()
                 || status.recovery()
                         .filter(recovery -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
                         .isPresent();

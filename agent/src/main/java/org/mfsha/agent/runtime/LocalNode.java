@@ -9,13 +9,12 @@ import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
 import org.mfsha.agent.admin.operations.Maintenance;
+import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.VerifyService;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
+import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.role.ReplicaReport;
@@ -42,10 +41,10 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
     void addOperations(OperationTable operations, FailoverManagerOperations failoverManager);
 
     /** Builds the status that this node sends in heartbeats. */
-    PeerStatus heartbeat();
+    HeartbeatBuilder.State state();
 
-    /** Builds and stores this node's health report. */
-    HealthReport healthReport();
+    /** Returns the results of this node's readiness checks. */
+    ReadinessMonitor.Results checks();
 
     /** Receives the core's view after every event, on the core thread. Does not block. */
     default void observe(Coordinator.View view) {}
@@ -85,9 +84,9 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
         return report().map(ReplicaReport::checkpointVersion).orElse(0L);
     }
 
-    /** Returns the state of the recovery after this node's takeover. */
-    default Optional<RecoveryReport> recovery() {
-        return report().flatMap(ReplicaReport::recovery);
+    /** Returns the leader's part of this node's report. */
+    default Optional<Serving> serving() {
+        return report().flatMap(ReplicaReport::serving);
     }
 
     /** Returns how long this node's clients wait for synchronous standbys. */

@@ -14,13 +14,12 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.codec.PeerCodec;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Impact;
 import org.mfsha.agent.cluster.status.NoLeaderId;
+import org.mfsha.agent.cluster.status.NodeReport;
+import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
@@ -32,6 +31,7 @@ import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedSettings;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -41,6 +41,7 @@ import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
@@ -63,14 +64,12 @@ final class StatusCollector {
     private final TakeoverHistory history;
     private final PauseTracker pauses;
     private final Supplier<List<Problem>> localProblems;
-    private final RecoveryTracker recoveries;
 
     /** @param localProblems supplies the problems that this agent's components report */
     StatusCollector(
             Cluster cluster,
             LocalNode localNode,
             PauseTracker pauses,
-            RecoveryTracker recoveries,
             Supplier<List<Problem>> localProblems) {
         this.members = cluster.members();
         this.peers = cluster.peers();
@@ -80,27 +79,28 @@ final class StatusCollector {
         this.history = cluster.history();
         this.pauses = pauses;
         this.localProblems = localProblems;
-        this.recoveries = recoveries;
     }
 
     Status collect() {
+        awaitReports();
         Coordinator.View current = view.get();
-        PeerStatus local = localNode.heartbeat();
+        HeartbeatBuilder.State state = localNode.state();
+        PeerStatus local = state.status();
         List<NodeStatus> nodes = new ArrayList<>();
         Optional<Position> leaderPosition = leaderPosition(local);
         for (Node node : members.cluster().nodes()) {
             nodes.add(
                     node.equals(members.cluster().self())
-                            ? describe(node, local, true, Optional.empty(), Optional.empty(), leaderPosition)
+                            ? describe(node, state, true, Optional.empty(), Optional.empty(), leaderPosition)
                             : describePeer(node, leaderPosition));
         }
         Optional<String> leader = leader(nodes);
         Optional<String> virtualIpHolder = virtualIpHolder(local);
-        Optional<PauseStatus> pause = pauses.status();
+        Optional<PauseStatus> pause = pauses.status(health.reports());
         Optional<SynchronousStatus> synchronous = synchronous(leader);
         Optional<NoLeader> noLeader = leader.isPresent()
                 ? Optional.empty()
-                : dissolution(local).or(() -> Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause)));
+                : dissolution(state).or(() -> Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause)));
         List<Problem> found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
         if (found.stream().anyMatch(StatusCollector::explainsSilence)) {
             nodes.replaceAll(
@@ -128,6 +128,14 @@ final class StatusCollector {
         return ruleFor(status).withRedundancy();
     }
 
+    private void awaitReports() {
+        try {
+            health.reports().awaitFetches();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // The status then uses the reports that have arrived.
+        }
+    }
+
     /**
      * Returns a {@link RiskRule} for the current status. The rule predicts what the cluster would lose through a
      * planned change, such as the restart of a node.
@@ -146,14 +154,25 @@ final class StatusCollector {
      * any node reports it. The last heartbeats of unreachable nodes count too, because the other candidates may have
      * left already.
      */
-    private Optional<NoLeader> dissolution(PeerStatus local) {
-        Stream<PeerStatus> others = members.cluster().peers().stream()
-                .flatMap(peer -> peers.of(new NodeId(peer.name())).stream())
-                .map(LastSeen::status);
+    private Optional<NoLeader> dissolution(HeartbeatBuilder.State local) {
+        Stream<HeartbeatBuilder.State> others = members.cluster().peers().stream()
+                .flatMap(peer -> peers.of(new NodeId(peer.name())).map(seen -> stateOf(peer, seen)).stream());
         return Stream.concat(Stream.of(local), others)
-                .filter(status -> status.notReadyId().equals(RecordJson.label(Reason.DISSOLVED)))
-                .map(status -> new NoLeader(NoLeaderId.DISSOLVED, status.notReadyReason()))
+                .filter(state -> state.status().notReadyId().equals(RecordJson.label(Reason.DISSOLVED)))
+                .map(state -> new NoLeader(NoLeaderId.DISSOLVED, state.notReadyReason()))
                 .findFirst();
+    }
+
+    /** Combines a peer's heartbeat with the reason in its report, provided that both refer to the same condition. */
+    private HeartbeatBuilder.State stateOf(Node peer, LastSeen seen) {
+        String id = seen.status().notReadyId();
+        String reason = health.reports()
+                .latest(peer.name())
+                .flatMap(NodeReport::notReady)
+                .filter(notReady -> notReady.id().equals(id))
+                .map(NodeReport.NotReady::message)
+                .orElse(id.isEmpty() ? "" : id + " (see `mfsha status` on " + peer.name() + ")");
+        return new HeartbeatBuilder.State(seen.status(), reason);
     }
 
     /**
@@ -165,14 +184,19 @@ final class StatusCollector {
                 || (problem.id().impact() == Impact.OUTAGE && !NETWORK_SYMPTOMS.contains(problem.id()));
     }
 
-    /** Returns the local recovery state if this node is the leader, otherwise the leader's latest report. */
+    /** Returns the facts that only the leader knows; empty if its report is missing or old. */
+    private Optional<Serving> serving(String leader) {
+        return isSelf(leader)
+                ? localNode.serving()
+                : health.reports().current(leader, true, BootClock.nanos()).flatMap(NodeReport::serving);
+    }
+
+    /** Returns the state of the leader's recovery. Its end is shown only together with the record of its takeover. */
     private Optional<RecoveryStatus> recovery(String leader) {
-        if (leader.equals(members.cluster().self().name())) {
-            return localNode.recovery().map(RecoveryReport::status);
-        }
-        return history.last()
-                .filter(takeover -> takeover.leader().equals(leader))
-                .flatMap(takeover -> recoveries.of(takeover.epoch()));
+        long recordedEpoch = history.last().map(TakeoverRecord::epoch).orElse(0L);
+        return serving(leader)
+                .filter(serving -> isSelf(leader) || serving.recovery().active() || serving.epoch() == recordedEpoch)
+                .map(Serving::recovery);
     }
 
     /**
@@ -222,16 +246,9 @@ final class StatusCollector {
         List<String> mismatchedPeers =
                 peers.mismatchedPeers().stream().map(NodeId::name).toList();
         List<Problem> all = new ArrayList<>();
-        pauses.problem().ifPresent(all::add);
+        pauses.problem(health.reports()).ifPresent(all::add);
         all.addAll(ProblemCollector.list(nodes, mismatchedPeers, history.last()));
-        health.current().forEach((node, report) -> {
-            if (!report.termination().isEmpty()) {
-                all.add(ProblemId.MASTER_TERMINATED.problem(node + ": " + report.termination()));
-            }
-            report.degradations().stream()
-                    .filter(found -> !isSelf(node) && isNews(node, found))
-                    .forEach(found -> all.add(found.id().problem(found.text())));
-        });
+        nodes.stream().filter(NodeStatus::reachable).forEach(node -> all.addAll(reportedBy(node)));
         all.addAll(localProblems.get());
         all.addAll(history.recentlyReverted());
         boolean noSynchronousStandby =
@@ -271,12 +288,27 @@ final class StatusCollector {
         return node.equals(members.cluster().self().name());
     }
 
-    /** Returns whether a peer's finding is one that this node does not list otherwise. */
+    /** Returns the problems in the report of a reachable node, or the problem that its report is missing. */
+    private List<Problem> reportedBy(NodeStatus node) {
+        String name = node.name();
+        Optional<NodeReport> report = health.reports().current(name, node.role() == Role.LEADER, BootClock.nanos());
+        if (report.isEmpty()) {
+            return isSelf(name) ? List.of() : List.of(health.reports().missing(name));
+        }
+        return report.get().problems().stream()
+                .filter(found -> isNews(name, found))
+                .toList();
+    }
+
+    /** Returns whether a problem in a report is one that this node does not list otherwise. */
     private boolean isNews(String reporter, Problem found) {
+        if (isSelf(reporter)) {
+            return found.id() == ProblemId.MASTER_TERMINATED;
+        }
         return found.id() == ProblemId.NODE_UNREACHABLE
                 ? Stream.of(reporter, found.subject())
                         .allMatch(node -> isSelf(node) || peers.isSteadilyReachable(new NodeId(node)))
-                : found.id().scope() == Scope.SHARED;
+                : found.id().scope() != Scope.DEGRADATION;
     }
 
     private NodeStatus describePeer(Node node, Optional<Position> leaderPosition) {
@@ -303,7 +335,7 @@ final class StatusCollector {
         LastSeen entry = lastSeen.get();
         return describe(
                 node,
-                entry.status(),
+                stateOf(node, entry),
                 entry.isReachable(),
                 Optional.of(entry.ageMillis()),
                 Optional.of(entry.skewMillis()),
@@ -312,20 +344,17 @@ final class StatusCollector {
 
     private NodeStatus describe(
             Node node,
-            PeerStatus status,
+            HeartbeatBuilder.State state,
             boolean reachable,
             Optional<Long> ageMillis,
             Optional<Long> skewMillis,
             Optional<Position> leaderPosition) {
+        PeerStatus status = state.status();
         boolean hasReplica = node.kind().hasReplica();
         boolean isLeader = status.role() == Role.LEADER;
         boolean hot = reachable && status.hot();
-        // A heartbeat may have cut off the end of the reason, which is usually the remedy. The text then refers to that
-        // node's own status.
-        boolean truncated = !isSelf(node.name()) && PeerCodec.mayBeTruncated(status.notReadyReason());
-        String reason = reachable
-                ? status.notReadyReason() + (truncated ? " ... (see `mfsha status` on " + node.name() + ")" : "")
-                : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
+        String reason =
+                reachable ? state.notReadyReason() : "no heartbeat received for " + ageMillis.orElse(0L) / 1_000 + " s";
         return new NodeStatus(
                 node.name(),
                 node.kind().label(),

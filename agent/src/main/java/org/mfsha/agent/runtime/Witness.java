@@ -8,8 +8,6 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
@@ -19,7 +17,7 @@ import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.core.NodeKind;
 
-/** A node that only votes. It has no metadata, and other nodes can only request that it validate settings. */
+/** A node that only votes. It has no metadata, and executes no operations for other nodes. */
 final class Witness implements LocalNode {
     private final ReadinessMonitor readiness;
     private final HeartbeatBuilder heartbeat;
@@ -39,8 +37,7 @@ final class Witness implements LocalNode {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional::empty,
-                cluster.history());
+                Optional::empty);
     }
 
     @Override
@@ -78,13 +75,13 @@ final class Witness implements LocalNode {
     }
 
     @Override
-    public PeerStatus heartbeat() {
+    public HeartbeatBuilder.State state() {
         return heartbeat.build();
     }
 
     @Override
-    public HealthReport healthReport() {
-        return readiness.report(Optional.empty(), List.of(), "");
+    public ReadinessMonitor.Results checks() {
+        return readiness.results(Optional.empty(), List.of(), Optional.empty());
     }
 
     @Override

@@ -195,7 +195,8 @@ public record TakeoverRequest(
             boolean coldStart) {
         List<String> warnings = new ArrayList<>();
         if (unverifiedChunks > 0) {
-            warnings.add(unverifiedChunks + TakeoverRecord.UNVERIFIED_CHUNKS + ": see the new leader's log");
+            // Release 0.5.0 searches the warning for these words.
+            warnings.add(unverifiedChunks + " chunk operations are unverified: see the new leader's log");
         }
         if (!idsAreSafe) {
             warnings.add(IDS_AT_RISK);
@@ -215,7 +216,8 @@ public record TakeoverRequest(
                         .orElse(hasAllAcked && reason() != EpochRecord.Reason.FIRST_START),
                 Optional.empty(),
                 warnings.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", warnings)),
-                Optional.empty());
+                Optional.empty(),
+                Optional.of((long) unverifiedChunks));
     }
 
     private String reasonLabel(boolean coldStart) {

@@ -52,7 +52,7 @@ final class MessageDispatcherTest {
             }
         };
         dispatcher = new MessageDispatcher(
-                peers, pauses, connections, new RecoveryTracker(), new PeerIncarnations(directory), filter);
+                peers, pauses, connections, new PeerIncarnations(directory), filter);
         dispatcher.setElectionListener(coreEvents::add);
     }
 
@@ -75,7 +75,7 @@ final class MessageDispatcherTest {
 
     @Test
     void recordsHeartbeatInPeerTable() {
-        var status = PeerStatuses.full(Role.LEADER, new Position(4, 9), 0, "", Optional.of("{}"));
+        var status = PeerStatuses.full(Role.LEADER, new Position(4, 9), 0, "");
         receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, status)));
 
         assertThat(peers.of(new NodeId("b")).orElseThrow().status()).isEqualTo(status);

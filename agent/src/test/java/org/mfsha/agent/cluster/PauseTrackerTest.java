@@ -2,10 +2,12 @@ package org.mfsha.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.codec.PauseNotice;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -74,7 +76,7 @@ final class PauseTrackerTest {
         tracker.accept(A, notice(PauseView.Phase.PAUSED, true, "mfsmaster is gone: signal 9"));
 
         assertThat(problem().orElseThrow()).contains("a reports: mfsmaster is gone", "`mfsha resume`");
-        assertThat(tracker.problem()).map(Problem::id).contains(ProblemId.MASTER_FAILED_DURING_PAUSE);
+        assertThat(tracker.problem(new ReportTable())).map(Problem::id).contains(ProblemId.MASTER_FAILED_DURING_PAUSE);
     }
 
     @Test
@@ -82,6 +84,26 @@ final class PauseTrackerTest {
         tracker.accept(A, notice(PauseView.Phase.PAUSED, false, ""));
 
         assertThat(problem().orElseThrow()).contains("a cannot reach a quorum");
-        assertThat(tracker.problem()).map(Problem::id).contains(ProblemId.FAILURE_DURING_PAUSE);
+        assertThat(tracker.problem(new ReportTable())).map(Problem::id).contains(ProblemId.FAILURE_DURING_PAUSE);
+    }
+
+    @Test
+    void failureIsAnOutageWithoutTheReportAndIsDescribedInFullWithIt() {
+        String failure = "mfsmaster exited: " + "x".repeat(2_000);
+        var reports = new ReportTable();
+        tracker.accept(A, notice(PauseView.Phase.PAUSED, true, failure).withoutDetails());
+        assertThat(tracker.problem(reports).orElseThrow().id()).isEqualTo(ProblemId.MASTER_FAILED_DURING_PAUSE);
+
+        var report = new NodeReport(
+                List.of(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                Optional.of(failure),
+                Optional.empty(),
+                Optional.empty());
+        reports.publish(A.name(), report, 0);
+
+        assertThat(tracker.problem(reports).orElseThrow().message()).contains(failure);
     }
 }

@@ -1,9 +1,15 @@
 package org.mfsha.agent.cluster;
 
+import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.NodeReport;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.history.Position;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.wire.MasterRelease;
 
@@ -12,18 +18,18 @@ public final class PeerStatuses {
     private PeerStatuses() {}
 
     public static PeerStatus of(Role role, Position position) {
-        return full(role, position, System.currentTimeMillis(), "", Optional.empty());
+        return full(role, position, System.currentTimeMillis(), "");
     }
 
     public static PeerStatus full(
-            Role role, Position position, long wallMillis, String hardwareAddress, Optional<String> takeover) {
-        return create(role, position, wallMillis, hardwareAddress, takeover, "version: 3.0.117");
+            Role role, Position position, long wallMillis, String hardwareAddress) {
+        return create(role, position, wallMillis, hardwareAddress, "version: 3.0.117");
     }
 
     /** Returns the status of a leader that runs this release of mfsmaster. */
     public static PeerStatus ofLeaderWith(MasterRelease release) {
         return create(
-                Role.LEADER, new Position(1, 1), System.currentTimeMillis(), "", Optional.empty(), release.text());
+                Role.LEADER, new Position(1, 1), System.currentTimeMillis(), "", release.text());
     }
 
     private static PeerStatus create(
@@ -31,7 +37,6 @@ public final class PeerStatuses {
             Position position,
             long wallMillis,
             String hardwareAddress,
-            Optional<String> takeover,
             String masterVersion) {
         return new PeerStatus(
                 role,
@@ -40,15 +45,28 @@ public final class PeerStatuses {
                 1,
                 true,
                 role == Role.STANDBY,
-                "",
                 false,
                 hardwareAddress,
                 masterVersion,
                 MasterPorts.DEFAULT,
                 wallMillis,
                 0,
-                takeover,
                 0,
                 "");
+    }
+
+    /** Stores a node's problems as if its health report and its complete report had arrived. */
+    public static void report(HealthTable health, String node, Problem... problems) {
+        report(health, node, NodeReport.of(List.of(problems)));
+    }
+
+    /** Stores a node's report, and the corresponding health report. */
+    public static void report(HealthTable health, String node, NodeReport report) {
+        health.reports().publish(node, report, BootClock.nanos());
+        health.accept(node, healthWith(report.problems()));
+    }
+
+    public static HealthReport healthWith(List<Problem> problems) {
+        return new HealthReport(0, 0, 0, 0, List.of(), Flag.of(problems), Optional.empty(), 1);
     }
 }

@@ -2,7 +2,6 @@ package org.mfsha.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.status.Role;
@@ -69,15 +68,15 @@ final class PeerTableTest {
     @Test
     void measuresClockOffsetOfPeer() {
         long ahead = System.currentTimeMillis() + 3_600_000;
-        table.accept(A, 1, PeerStatuses.full(Role.STANDBY, POSITION, ahead, "", Optional.empty()), true);
+        table.accept(A, 1, PeerStatuses.full(Role.STANDBY, POSITION, ahead, ""), true);
 
         assertThat(table.of(A).orElseThrow().skewMillis()).isBetween(3_590_000L, 3_600_000L);
     }
 
     @Test
     void findsPeerByHardwareAddress() {
-        table.accept(A, 1, PeerStatuses.full(Role.STANDBY, POSITION, 0, "02:00:00:00:00:01", Optional.empty()), true);
-        table.accept(B, 1, PeerStatuses.full(Role.STANDBY, POSITION, 0, "02:00:00:00:00:02", Optional.empty()), true);
+        table.accept(A, 1, PeerStatuses.full(Role.STANDBY, POSITION, 0, "02:00:00:00:00:01"), true);
+        table.accept(B, 1, PeerStatuses.full(Role.STANDBY, POSITION, 0, "02:00:00:00:00:02"), true);
 
         assertThat(table.nameOf("02:00:00:00:00:02")).contains(B.name());
     }

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -17,8 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RevertedChunks;
@@ -87,22 +88,15 @@ final class TakeoverHistoryTest {
     void doesNotWriteKnownTakeoverAgain() throws IOException {
         history.add(record(1, PHASES, List.of()));
         history.add(record(1, PHASES, List.of()));
-        history.addSerialized(List.of(TakeoverHistory.serialize(record(1, PHASES, List.of()))));
+        history.add(record(1, PHASES, List.of()));
 
         assertThat(Files.readAllLines(file())).hasSize(1);
     }
 
     @Test
-    void recordsTakeoverReceivedFromPeer() {
-        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
-
-        assertThat(history.last()).contains(record(5, PHASES, List.of()));
-    }
-
-    @Test
     void takeoverFromPeerKeepsLocallyRecordedLostChanges() {
         history.addLost(5, List.of(LOST), 1);
-        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
+        history.add(record(5, PHASES, List.of()));
 
         assertThat(history.last()).contains(record(5, PHASES, List.of(LOST)));
     }
@@ -139,60 +133,42 @@ final class TakeoverHistoryTest {
     }
 
     @Test
-    void serializedTakeoverOmitsLostChanges() {
-        assertThat(TakeoverHistory.serialize(record(5, PHASES, List.of(LOST))))
-                .doesNotContain("removed")
-                .contains("preparing");
+    void nodeReportsOnlyItsOwnTakeoverAndOmitsLostChanges() {
+        TakeoverRecord takeover = record(5, PHASES, List.of(LOST));
+        history.add(takeover);
+
+        assertThat(history.reportedBy(takeover.leader())).contains(record(5, PHASES, List.of()));
+        assertThat(history.reportedBy("another")).isEmpty();
     }
 
-    @Test
-    void serializedTakeoverWithWarningFitsIn800Characters() {
-        List<Phase> many = java.util.stream.IntStream.range(0, 14)
-                .mapToObj(i -> new Phase("open-gate-to-listening" + i, 1_000_000))
-                .toList();
-        String name = "x".repeat(32);
-        var record = new TakeoverRecord(
-                1_000_000,
-                name,
-                Optional.of(name),
-                "master-lost",
-                AT,
-                Optional.of(AT),
-                many,
-                List.of(),
-                0,
-                false,
-                Optional.empty(),
-                Optional.of("w".repeat(200)),
-                Optional.of(
-                        new RevertedChunks(100_000, Optional.of(99_999L), Collections.nCopies(9, 4_000_000_000L), AT)));
+    @ParameterizedTest
+    @CsvSource({"2, , true", "0, 2 chunk operations are unverified, false", ", any warning, true", ", , false"})
+    void countOfUnverifiedChunksDecidesUnlessAnOlderReleaseHasOmittedIt(Long count, String warning, boolean expected) {
+        Map<String, Object> json = RecordJson.toMap(record(5, PHASES, List.of()));
+        json.put("startedAt", Instant.now().toString());
+        json.put("unverifiedChunks", count);
+        json.put("warning", warning);
+        history.add(RecordJson.read(TakeoverRecord.class, json));
 
-        history.addSerialized(List.of(TakeoverHistory.serialize(record)));
-
-        assertThat(TakeoverHistory.serialize(record)).hasSizeLessThanOrEqualTo(800);
-        TakeoverRecord received = history.last().orElseThrow();
-        assertThat(received.warning()).isEqualTo(record.warning());
-        assertThat(received.reverted()).isEqualTo(record.reverted());
-        assertThat(received.phases().stream().mapToLong(Phase::micros).sum()).isEqualTo(14_000_000);
+        assertThat(history.hasRecentUnverifiedChunks()).isEqualTo(expected);
     }
 
-    private static String withAcceptances(long count, long harmless) {
+    private static TakeoverRecord withAcceptances(long count, long harmless) {
         var chunks = new RevertedChunks(count, Optional.of(harmless), List.of(), Instant.now());
-        return TakeoverHistory.serialize(
-                record(1, PHASES, List.of()).withOutcome(Optional.empty(), Optional.of(chunks)));
+        return record(1, PHASES, List.of()).withOutcome(Optional.empty(), Optional.of(chunks));
     }
 
     @Test
     void acceptedChunksAreAProblemUntilTheLeaderReportsThemAsHarmless() throws IOException {
-        history.addSerialized(List.of(withAcceptances(2, 0)));
+        List.of(withAcceptances(2, 0)).forEach(history::add);
         open();
         assertThat(history.recentlyReverted()).hasSize(1);
 
-        history.addSerialized(List.of(withAcceptances(2, 2), withAcceptances(2, 0)));
+        List.of(withAcceptances(2, 2), withAcceptances(2, 0)).forEach(history::add);
         open();
         assertThat(history.recentlyReverted()).isEmpty();
 
-        history.addSerialized(List.of(withAcceptances(3, 2), withAcceptances(2, 2)));
+        List.of(withAcceptances(3, 2), withAcceptances(2, 2)).forEach(history::add);
         assertThat(history.recentlyReverted()).singleElement().asString().contains("copies of 1 chunks");
     }
 
@@ -228,14 +204,6 @@ final class TakeoverHistoryTest {
         assertThat(history.all()).containsExactly(record(1, PHASES, List.of()), record(2, PHASES, List.of()));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"", "{", "null", "{}", "{\"epoch\":1}"})
-    void ignoresInvalidJsonFromPeer(String json) {
-        history.addSerialized(List.of(json));
-
-        assertThat(history.all()).isEmpty();
-    }
-
     @Test
     void recordsARecoveryOnceWhenItCompletes() throws IOException {
         RecoveryStatus result = StatusExamples.recovered(Optional.of("no nft_ct"));
@@ -245,12 +213,13 @@ final class TakeoverHistoryTest {
 
         report(5, result);
         report(5, result);
-        history.addSerialized(List.of(TakeoverHistory.serialize(record(5, PHASES, List.of()))));
+        history.add(record(5, PHASES, List.of()));
         open();
 
         assertThat(recovery(5)).contains(RecoveryRecord.of(result));
         assertThat(Files.readAllLines(file())).hasSize(2);
-        assertThat(TakeoverHistory.serialize(history.last().orElseThrow())).doesNotContain("recovery");
+        assertThat(history.reportedBy(history.last().orElseThrow().leader()))
+                .contains(record(5, PHASES, List.of()));
     }
 
     @Test
@@ -298,7 +267,7 @@ final class TakeoverHistoryTest {
     }
 
     private void report(long epoch, RecoveryStatus status) {
-        tracker.accept(new RecoveryReport(epoch, status));
+        tracker.accept(epoch, status);
         tracker.recordIn(history);
     }
 
@@ -322,6 +291,7 @@ final class TakeoverHistoryTest {
                 lost,
                 lost.size(),
                 false,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());

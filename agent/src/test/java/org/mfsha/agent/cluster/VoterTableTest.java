@@ -3,9 +3,7 @@ package org.mfsha.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
@@ -59,7 +57,7 @@ final class VoterTableTest {
         assertThat(health.allCandidatesPresumeOpens(cluster)).isTrue();
 
         var incomplete = ProblemId.STANDBY_TRACKING_INCOMPLETE.problem("m3", "too many open files", "");
-        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(incomplete), "", Optional.empty()));
+        PeerStatuses.report(health, "m3", incomplete);
         assertThat(health.allCandidatesPresumeOpens(cluster)).isFalse();
     }
 

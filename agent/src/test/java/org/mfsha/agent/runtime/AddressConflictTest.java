@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +47,7 @@ final class AddressConflictTest {
             VirtualIpMonitor monitor = monitor(candidate);
             PeerTable peers = candidate.cluster.peers();
             PeerStatus owner =
-                    PeerStatuses.full(Role.LEADER, new Position(1, 1), 0, "02:00:00:00:00:07", Optional.empty());
+                    PeerStatuses.full(Role.LEADER, new Position(1, 1), 0, "02:00:00:00:00:07");
             peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
             while (!peers.reachable().isEmpty()) {
                 Thread.sleep(50); // Nothing signals the expiry of a heartbeat.

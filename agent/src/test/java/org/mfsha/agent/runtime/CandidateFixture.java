@@ -39,7 +39,6 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
@@ -243,7 +242,7 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     boolean isServing() {
-        return replica.report().recovery().isPresent();
+        return replica.report().serving().isPresent();
     }
 
     Position position() {
@@ -392,6 +391,11 @@ final class CandidateFixture implements AutoCloseable {
     }
 
     private Cluster cluster(Config config) throws IOException {
+        return cluster(config, knownConnections, root);
+    }
+
+    /** Creates the shared state of an agent, with a real network that the caller must close. */
+    static Cluster cluster(Config config, KnownConnections knownConnections, Path root) throws IOException {
         var members = new Members(config, MemberSet.CONFIGURED);
         var filter = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2"), 500), members);
         var peers = new PeerTable();
@@ -400,7 +404,6 @@ final class CandidateFixture implements AutoCloseable {
                 peers,
                 new PauseTracker(Optional::empty),
                 knownConnections,
-                new RecoveryTracker(),
                 new PeerIncarnations(config.local().dataPath()),
                 filter);
         var network =
@@ -422,7 +425,7 @@ final class CandidateFixture implements AutoCloseable {
                 new CountDownLatch(1));
     }
 
-    private static int freeUdpPort() throws IOException {
+    static int freeUdpPort() throws IOException {
         try (var socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.Role;
@@ -31,14 +30,14 @@ class HeartbeatBuilderTest {
 
     @Test
     void reportsStandbyAsHotOnlyWhenItIsInInSyncSet() throws IOException {
-        PeerStatus before = buildHeartbeat(inSync("other"));
-        assertThat(before.hot()).isFalse();
+        var before = buildHeartbeat(inSync("other"));
+        assertThat(before.status().hot()).isFalse();
         assertThat(before.notReadyReason())
                 .contains("may be missing changelog entries")
                 .endsWith("other");
 
-        PeerStatus after = buildHeartbeat(inSync("other", Views.SELF.name()));
-        assertThat(after.hot()).isTrue();
+        var after = buildHeartbeat(inSync("other", Views.SELF.name()));
+        assertThat(after.status().hot()).isTrue();
         assertThat(after.notReadyReason()).isEmpty();
     }
 
@@ -46,7 +45,7 @@ class HeartbeatBuilderTest {
     void neverReportsRemoteStandbyAsHot() throws IOException {
         kind = NodeKind.REMOTE;
 
-        assertThat(buildHeartbeat(InSyncSet.UNKNOWN))
+        assertThat(buildHeartbeat(InSyncSet.UNKNOWN).status())
                 .returns(Role.REMOTE, PeerStatus::role)
                 .returns(false, PeerStatus::hot);
         assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEmpty();
@@ -56,10 +55,10 @@ class HeartbeatBuilderTest {
     void standbyIsNotShownAsHotBeforeItHasCaughtUpWithItsLeader() throws IOException {
         var behind = new ReplicaStatus(Position.NONE, 1, true, false);
 
-        assertThat(buildHeartbeat(Views.following("other", behind)))
+        assertThat(buildHeartbeat(Views.following("other", behind)).status())
                 .returns(false, PeerStatus::hot)
                 .returns("catching-up", PeerStatus::notReadyId);
-        assertThat(buildHeartbeat(Views.idle(behind)).hot()).isTrue();
+        assertThat(buildHeartbeat(Views.idle(behind)).status().hot()).isTrue();
     }
 
     /** An older node would advise to end the maintenance if it saw that role. */
@@ -68,18 +67,18 @@ class HeartbeatBuilderTest {
         Maintenance.open(directory.resolve("maintenance"), Views.SELF.name()).enable("root@m1");
         dissolved = Optional.of("the cluster was dissolved");
 
-        assertThat(buildHeartbeat(inSync("other")))
+        assertThat(buildHeartbeat(inSync("other")).status())
                 .returns(Role.STANDBY, PeerStatus::role)
                 .returns(false, PeerStatus::hot)
-                .returns("dissolved", PeerStatus::notReadyId)
-                .returns("the cluster was dissolved", PeerStatus::notReadyReason);
+                .returns("dissolved", PeerStatus::notReadyId);
+        assertThat(buildHeartbeat(inSync("other")).notReadyReason()).isEqualTo("the cluster was dissolved");
     }
 
-    private PeerStatus buildHeartbeat(InSyncSet inSync) throws IOException {
+    private HeartbeatBuilder.State buildHeartbeat(InSyncSet inSync) throws IOException {
         return buildHeartbeat(Views.following("other", inSync));
     }
 
-    private PeerStatus buildHeartbeat(Coordinator.View view) throws IOException {
+    private HeartbeatBuilder.State buildHeartbeat(Coordinator.View view) throws IOException {
         return new HeartbeatBuilder(
                         new CurrentView(view),
                         Views.SELF.name(),
@@ -88,8 +87,7 @@ class HeartbeatBuilderTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(Maintenance.open(directory.resolve("maintenance"), Views.SELF.name())),
-                        () -> dissolved,
-                        TakeoverHistory.open(directory.resolve("history")))
+                        () -> dissolved)
                 .build();
     }
 

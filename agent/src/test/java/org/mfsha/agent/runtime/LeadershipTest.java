@@ -124,7 +124,7 @@ final class LeadershipTest {
 
         assertThat(node.store.lineage(node.directory())).isEqualTo(BUMPED);
         assertThat(node.position()).isEqualTo(new Position(3, first));
-        assertThat(node.replica.report().recovery().orElseThrow().epoch()).isEqualTo(2);
+        assertThat(node.replica.report().serving().orElseThrow().epoch()).isEqualTo(2);
         assertThat(node.calls.guardCommands()).containsExactly("lease " + later);
     }
 

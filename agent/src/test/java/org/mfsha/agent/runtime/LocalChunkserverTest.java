@@ -31,6 +31,7 @@ final class LocalChunkserverTest {
                 true,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         return StatusExamples.of("m1", Optional.of(leader), "", 2, List.of(), List.of())
                 .withLastTakeover(Optional.of(takeover));

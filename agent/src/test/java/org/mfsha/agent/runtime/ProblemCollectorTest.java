@@ -153,6 +153,7 @@ final class ProblemCollectorTest {
                 false,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

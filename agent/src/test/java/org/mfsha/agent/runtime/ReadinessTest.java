@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,11 +24,11 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
-import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -71,12 +70,12 @@ final class ReadinessTest {
 
     private void receiveHeartbeat(Role role, long clockOffsetMillis) {
         PeerStatus status =
-                PeerStatuses.full(role, POSITION, System.currentTimeMillis() + clockOffsetMillis, "", Optional.empty());
+                PeerStatuses.full(role, POSITION, System.currentTimeMillis() + clockOffsetMillis, "");
         node.cluster.peers().accept(CandidateFixture.PREVIOUS_LEADER, 1, status, true);
     }
 
     private List<ProblemId> reported() {
-        return monitor.report(Optional.of(sync), List.of(), "").degradations().stream()
+        return monitor.results(Optional.of(sync), List.of(), Optional.empty()).problems().stream()
                 .map(Problem::id)
                 .toList();
     }
@@ -160,7 +159,7 @@ final class ReadinessTest {
     }
 
     @Test
-    void passesOnSharedProblemsByUrgencyAndIsNotDegradedByThem() {
+    void passesOnSharedProblemsAndIsNotDegradedByThem() {
         monitor.share(() -> List.of(
                 ProblemId.HOOK_FAILED.problem(""),
                 ProblemId.DISK_FAILED.problem(""),
@@ -169,8 +168,8 @@ final class ReadinessTest {
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 
         assertThat(reported())
-                .containsExactly(ProblemId.MASTER_BUSY, ProblemId.DISK_FAILED, ProblemId.NODE_UNREACHABLE);
-        assertThat(node.cluster.health().degradationsOf("m2")).isEmpty();
+                .containsExactly(ProblemId.DISK_FAILED, ProblemId.MASTER_BUSY, ProblemId.NODE_UNREACHABLE);
+        assertThat(monitor.results(Optional.of(sync), List.of(), Optional.empty()).health().flags()).isEmpty();
     }
 
     private StatusCollector collector() {
@@ -178,7 +177,6 @@ final class ReadinessTest {
                 node.cluster,
                 new Witness(node.cluster.members().config(), node.cluster, monitor),
                 new PauseTracker(Optional::empty),
-                new RecoveryTracker(),
                 List::of);
     }
 
@@ -200,9 +198,7 @@ final class ReadinessTest {
                 "the status",
                 () -> { // A report expires, and the first status is slow.
                     receiveHeartbeat(Role.LEADER, 0);
-                    node.cluster
-                            .health()
-                            .accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
+                    PeerStatuses.report(node.cluster.health(), "m1", NodeReport.of(found));
                     List<ProblemId> ids = collector.collect().problems().stream()
                             .map(Problem::id)
                             .toList();
@@ -218,36 +214,23 @@ final class ReadinessTest {
 
         Await.asserted("the status", () -> {
             receiveHeartbeat(Role.LEADER, 0);
-            node.cluster
-                    .health()
-                    .accept("m1", new HealthReport(0, 0, 0, 0, List.of(), List.of(), "", Optional.empty()));
-            node.cluster.health().acceptSettings("m1", Map.of("SYNCHRONOUS", mode));
+            var report = new NodeReport(
+                    List.of(),
+                    Optional.empty(),
+                    List.of(),
+                    List.of(new NodeReport.Setting("SYNCHRONOUS", mode)),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+            PeerStatuses.report(node.cluster.health(), "m1", report);
             assertThat(collector.collect().problems()).map(Problem::id).contains(expected);
         });
     }
 
     @Test
-    void statusListsTheProblemThatAPeerHasShared() {
-        StatusCollector collector = collector();
-        var shared = ProblemId.DISK_FAILED.problem("m1", "m1: cannot write", "");
-
-        Await.until(
-                "the problem",
-                () -> { // A report expires, and the first status is slow.
-                    receiveHeartbeat(Role.LEADER, 0);
-                    node.cluster
-                            .health()
-                            .accept(
-                                    "m1",
-                                    new HealthReport(0, 0, 0, 0, List.of(), List.of(shared), "", Optional.empty()));
-                    return collector.collect().problems().contains(ProblemId.DISK_FAILED.problem("m1: cannot write"));
-                });
-    }
-
-    @Test
     void driftIsStillReportedAfterThisNodeHasTakenOver() throws Exception {
         node.cluster.history().add(TakeoverRecords.of(1, "m1", Optional.empty(), "first-start", true));
-        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), "", Optional.empty()));
+        node.cluster.health().accept("m1", new HealthReport(0, 0, 7, 0, List.of(), List.of(), Optional.empty(), 1));
         assertThat(reported()).contains(ProblemId.CONFIG_DRIFT);
 
         node.takeOver();
@@ -280,7 +263,7 @@ final class ReadinessTest {
         monitor.watch(new ClientPathMonitor(node.cluster, node.virtualIp));
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
-            node.cluster.health().accept("m1", new HealthReport(0, 0, 0, 0, List.of(), found, "", Optional.empty()));
+            PeerStatuses.report(node.cluster.health(), "m1", NodeReport.of(found));
             assertThat(failedChecks(node.cluster.problems().list().stream())).contains("reach the candidates: no list of connections");
         });
     }

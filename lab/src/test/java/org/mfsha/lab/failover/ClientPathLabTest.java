@@ -72,6 +72,23 @@ final class ClientPathLabTest {
     }
 
     @Test
+    void takeoverNeedsNoStreamBetweenAgentsAndTheNewLeaderIsUnknownWithoutIt() throws Exception {
+        long epoch = cluster.leader().epoch();
+        for (String host : List.of("m1", "m2", "w1")) {
+            filterInput(host, "tcp dport 9430 drop");
+        }
+
+        cluster.lab().powerOff("m1");
+
+        assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo("m2");
+        assertWritable();
+        cluster.awaitProblem("w1", "report-missing", "m2");
+
+        assertThat(cluster.on("m2", "nft", "delete table ip fault").exit()).isZero();
+        cluster.awaitNoProblem("w1", "report-missing");
+    }
+
+    @Test
     void proxyWorksDespiteANarrowLoopbackRule() throws Exception {
         filterInput(
                 "m2",

@@ -45,7 +45,7 @@ class FirewallLabTest extends SharedClusterTests {
     private static void addFirewall(Host host) throws IOException, InterruptedException {
         String openPorts = switch (host.kind()) {
             case CANDIDATE -> "udp . 9430, tcp . 9430, tcp . 9419, tcp . 9420, tcp . 9421";
-            case WITNESS -> "udp . 9430";
+            case WITNESS -> "udp . 9430, tcp . 9430";
             case CHUNKSERVER -> "tcp . 9422";
             case CLIENT, METALOGGER -> "tcp . 22";
         };

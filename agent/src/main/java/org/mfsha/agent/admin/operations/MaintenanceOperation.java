@@ -16,7 +16,7 @@ import org.mfsha.core.NodeId;
 
 /**
  * Implements {@code mfsha maintenance}. It is executed on the affected node, which stores the state. A leader performs
- * a switchover first. {@code mfsha leave} sends the same request with a special reason, which is passed to
+ * a switchover first. {@code mfsha leave} sends the same request for a dissolution, which is passed to
  * {@link DissolveOperation}.
  */
 public final class MaintenanceOperation implements RoutedOperation<Api.SetMaintenance, String> {
@@ -65,7 +65,7 @@ public final class MaintenanceOperation implements RoutedOperation<Api.SetMainte
 
     @Override
     public String run(Api.SetMaintenance request, Caller caller) throws OperationException, InterruptedException {
-        if (request.reason().equals(Api.SetMaintenance.DISSOLUTION)) {
+        if (request.isDissolution()) {
             return new DissolveOperation(dissolution.orElseThrow(), core).run(request, caller);
         }
         Optional<String> dissolved = dissolution.orElseThrow().blocker();

@@ -150,11 +150,8 @@ public final class ClientPathMonitor {
     }
 
     private List<List<Problem>> reportsOf(List<Node> standbys) {
-        Map<String, HealthReport> reports = cluster.health().current();
         return standbys.stream()
-                .map(node -> Optional.ofNullable(reports.get(node.name()))
-                        .map(HealthReport::degradations)
-                        .orElse(List.of()))
+                .map(node -> cluster.health().degradationsFrom(node.name()))
                 .toList();
     }
 

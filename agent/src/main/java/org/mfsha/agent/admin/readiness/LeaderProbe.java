@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -53,12 +53,6 @@ final class LeaderProbe {
     private static final Duration ADMISSION_TIME = Duration.ofMinutes(1);
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /**
-     * Extracts the endpoints from the message of a {@link #report}. The message is parsed because the health report has
-     * no field for them.
-     */
-    private static final Pattern REPORTED_ENDPOINTS = Pattern.compile(" gets no reply from ([^,]+),");
-
     private final Cluster cluster;
     private final BooleanSupplier wasUnreachable;
     private final Set<InetSocketAddress> everReached = new HashSet<>();
@@ -66,7 +60,7 @@ final class LeaderProbe {
     private Optional<NodeId> leader = Optional.empty();
     private LeaderReachability reachability = new LeaderReachability(false, false);
     private long dueNanos = BootClock.nanos();
-    private volatile Optional<Problem> finding = Optional.empty();
+    private volatile Optional<Silence> finding = Optional.empty();
 
     /**
      * The leader and the endpoints at which it has replied. Present only if all of the leader's ports that this node
@@ -74,24 +68,21 @@ final class LeaderProbe {
      */
     private volatile Optional<Reached> reached = Optional.empty();
 
+    /** Holds the leader's degradation, and the endpoints that do not reply, each as {@code address:port}. */
+    record Silence(Problem problem, List<String> endpoints) {}
+
     /** Holds the endpoints at which a leader has replied. */
     record Reached(String leader, List<InetSocketAddress> endpoints) {
         /**
          * Returns whether other nodes report the leader as unreachable, but only at endpoints that this node has
          * reached. The endpoints are compared because a witness may not know every virtual IP.
+         *
+         * @param reports the silent endpoints of each such node; an empty list if they are unknown
          */
-        boolean refutes(List<Problem> ofLeader) {
-            List<String> reports = ofLeader.stream()
-                    .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                    .map(Problem::text)
-                    .toList();
-            return !reports.isEmpty() && reports.stream().allMatch(this::namesOnlyReachedEndpoints);
-        }
-
-        private boolean namesOnlyReachedEndpoints(String report) {
-            Matcher named = REPORTED_ENDPOINTS.matcher(report);
-            List<String> labels = endpoints.stream().map(LeaderProbe::label).toList();
-            return named.find() && labels.containsAll(List.of(named.group(1).split(" and ")));
+        boolean refutes(List<List<String>> reports) {
+            List<String> labels = labels(endpoints);
+            return !reports.isEmpty()
+                    && reports.stream().allMatch(silent -> !silent.isEmpty() && labels.containsAll(silent));
         }
     }
 
@@ -106,7 +97,7 @@ final class LeaderProbe {
     }
 
     /** Returns the degradation of the leader if one of its ports does not reply. */
-    Optional<Problem> finding() {
+    Optional<Silence> finding() {
         return finding;
     }
 
@@ -115,11 +106,20 @@ final class LeaderProbe {
      * node cannot send its queries.
      */
     Optional<Problem> problem() {
-        return reached.filter(found -> found.refutes(cluster.health().degradationsOf(found.leader())))
+        return reached.filter(found -> found.refutes(silentEndpointsOf(found.leader())))
                 .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on "
                         + found.leader()
                         + ", but a standby does not: open the client and chunkserver ports between the candidates"))
                 .or(failure::problem);
+    }
+
+    private List<List<String>> silentEndpointsOf(String leaderName) {
+        var unreachable = new Flag(leaderName, ProblemId.VIRTUAL_IP_UNREACHABLE);
+        return cluster.health().current().entrySet().stream()
+                .filter(entry -> entry.getValue().flags().contains(unreachable))
+                .map(entry -> cluster.health().reports().current(entry.getKey(), false, BootClock.nanos()))
+                .map(report -> report.map(NodeReport::silentEndpoints).orElse(List.of()))
+                .toList();
     }
 
     /** Queries the leader if that is due. Should be called about twice a second. */
@@ -190,7 +190,9 @@ final class LeaderProbe {
         dueNanos = BootClock.nanos() + (awaitsReply ? 0 : INTERVAL_NANOS);
         reached = allReplied ? Optional.of(new Reached(node, endpoints)) : Optional.empty();
         boolean reports = !unreachable.isEmpty() && (!isWitness || !hasStandby(config, node));
-        finding = reports ? Optional.of(report(self.name(), node, unreachable)) : Optional.empty();
+        finding = reports
+                ? Optional.of(new Silence(report(self.name(), node, unreachable), labels(unreachable)))
+                : Optional.empty();
     }
 
     /** Returns the report of a node that gets no reply from these endpoints of the leader. */
@@ -200,6 +202,10 @@ final class LeaderProbe {
                 leaderName,
                 reporter + " gets no reply from " + labels
                         + ", so clients may hang. Open the port in the firewalls of both nodes", "");
+    }
+
+    private static List<String> labels(List<InetSocketAddress> endpoints) {
+        return endpoints.stream().map(LeaderProbe::label).toList();
     }
 
     private static String label(InetSocketAddress endpoint) {

@@ -6,7 +6,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +15,7 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -53,7 +53,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final CheckFailure pathFailure = new CheckFailure("whether clients can reach the candidates");
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
-    private volatile List<Problem> sharedProblems = List.of();
+    private volatile ProblemSample shared = new ProblemSample(List.of(), BootClock.nanos());
     private volatile Optional<Map.Entry<String, HealthReport>> reference = Optional.empty();
     private volatile long persistedVersion;
 
@@ -122,15 +122,15 @@ public final class ReadinessMonitor implements AutoCloseable {
         });
     }
 
-    /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others, the most urgent first. */
+    /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others. */
     public void share(Supplier<List<Problem>> problems) {
-        repeat(
-                "share-problems",
-                INTERVAL.multipliedBy(4),
-                () -> sharedProblems = problems.get().stream()
-                        .filter(problem -> problem.id().scope() == Scope.SHARED)
-                        .sorted(Comparator.comparing(problem -> problem.id().impact()))
-                        .toList());
+        shared = new ProblemSample(List.of(), BootClock.nanos());
+        repeat("share-problems", INTERVAL.multipliedBy(2), () -> {
+            List<Problem> found = problems.get().stream()
+                    .filter(problem -> problem.id().scope() == Scope.SHARED)
+                    .toList();
+            shared = new ProblemSample(found, BootClock.nanos());
+        });
     }
 
     private interface Check {
@@ -169,16 +169,26 @@ public final class ReadinessMonitor implements AutoCloseable {
     }
 
     /**
-     * Builds this node's health report and stores it with those of the other nodes. Does not block.
+     * The results of this node's checks.
      *
-     * @param termination see {@link HealthReport#termination}
+     * @param health the facts that a takeover needs; it announces no report yet
+     * @param problems the problems for this node's report
+     * @param silentEndpoints the leader's endpoints that do not reply
      */
-    public HealthReport report(Optional<ConfigSync> sync, List<String> hardwareAddresses, String termination) {
+    public record Results(HealthReport health, List<Problem> problems, List<String> silentEndpoints) {}
+
+    /**
+     * Returns the latest results. Does not block.
+     *
+     * @param termination present if this node's mfsmaster has terminated recently
+     */
+    public Results results(Optional<ConfigSync> sync, List<String> hardwareAddresses, Optional<Problem> termination) {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Problem> found =
                 new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
-        leaderProbe.finding().ifPresent(found::add);
+        Optional<LeaderProbe.Silence> silence = leaderProbe.finding();
+        silence.map(LeaderProbe.Silence::problem).ifPresent(found::add);
         Duration electionTimeout =
                 Duration.ofMillis(Math.max(config().value(Key.LEASE_MILLIS), config().value(Key.DETECTION_MILLIS)));
         if (!config().cluster().isExternal()) {
@@ -197,8 +207,8 @@ public final class ReadinessMonitor implements AutoCloseable {
         reference
                 .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
                 .ifPresent(found::add);
-        sharedProblems.forEach(
-                problem -> found.add(problem.id().problem(self(), problem.message(), "")));
+        termination.map(problem -> problem.detectedOn(self())).ifPresent(found::add);
+        found.addAll(shared.reportedAt(self(), BootClock.nanos()));
         if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
             for (Node peer : config().cluster().peers()) {
                 if (peer.kind().votes()
@@ -219,11 +229,10 @@ public final class ReadinessMonitor implements AutoCloseable {
                 state.digest(),
                 state.accountsDigest(),
                 hardwareAddresses,
-                found,
-                termination,
-                finalPosition);
-        cluster.health().accept(self(), report);
-        return report;
+                Flag.of(found),
+                finalPosition,
+                0);
+        return new Results(report, found, silence.map(LeaderProbe.Silence::endpoints).orElse(List.of()));
     }
 
     /** Returns the latest leader; empty if that is this node. */

@@ -6,7 +6,9 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
@@ -154,8 +156,10 @@ public final class SettingsSync {
         Config config = cluster.members().config();
         Node self = config.cluster().self();
         SharedSettings running = SharedSettings.of(config);
-        List<Problem> problems = new ArrayList<>(ReadinessRules.settingsMismatches(
-                self.name(), running.summary(self.kind()), cluster.health().settings()));
+        Map<String, Map<String, String>> ofPeers = new TreeMap<>(cluster.health().settings());
+        ofPeers.remove(self.name());
+        List<Problem> problems =
+                new ArrayList<>(ReadinessRules.settingsMismatches(self.name(), running.summary(self.kind()), ofPeers));
         current.changesSince(running)
                 .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
                         "a setting is not in effect yet: " + change, "run `mfsha step-down && systemctl restart mfsha` on that host")));

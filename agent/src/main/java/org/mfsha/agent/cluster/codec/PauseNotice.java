@@ -15,4 +15,14 @@ import org.mfsha.core.election.PauseView;
  *     there is none
  */
 public record PauseNotice(
-        PauseView.Phase phase, NodeId leader, long remainingMillis, String note, boolean renewed, String problem) {}
+        PauseView.Phase phase, NodeId leader, long remainingMillis, String note, boolean renewed, String problem) {
+    /** Returns the notice for a datagram. It only states whether there is a problem, which the report describes. */
+    public PauseNotice withoutDetails() {
+        return describedAs("its mfsmaster has failed");
+    }
+
+    /** Returns a copy with another description of the problem, if there is a problem. */
+    public PauseNotice describedAs(String text) {
+        return problem.isEmpty() ? this : new PauseNotice(phase, leader, remainingMillis, note, renewed, text);
+    }
+}

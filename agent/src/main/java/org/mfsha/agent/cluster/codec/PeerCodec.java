@@ -18,15 +18,13 @@ import java.util.TreeMap;
 import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.agent.cluster.codec.PeerMessage.ElectionMessage;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
 import org.mfsha.agent.cluster.codec.PeerMessage.PauseUpdate;
-import org.mfsha.agent.cluster.codec.PeerMessage.RecoveryReport;
-import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.core.NodeId;
@@ -60,13 +58,6 @@ public final class PeerCodec {
     private static final HexFormat MAC = HexFormat.ofDelimiter(":");
     private static final int MAC_BYTES = 6;
     private static final int IPV4_BYTES = 4;
-    /**
-     * The maximum encoded length of a reason text. Together with the longest takeover record, a message still fits into
-     * a datagram.
-     */
-    private static final int MAX_REASON_BYTES = 225;
-    /** The maximum encoded length of a takeover record. */
-    public static final int MAX_TAKEOVER_BYTES = 800;
 
     private PeerCodec() {}
 
@@ -78,7 +69,11 @@ public final class PeerCodec {
             switch (message) {
                 case HealthReport report -> {
                     out.writeByte(HEALTH);
-                    writeHealth(out, report);
+                    writeHealth(out, report, withoutTexts(report.flags()), "");
+                }
+                case PeerMessage.LegacyHealth(var report, var problems, String termination) -> {
+                    out.writeByte(HEALTH);
+                    writeHealth(out, report, problems, termination);
                 }
                 case ElectionMessage(long settingsHash, long configVersion, var electionMessage) -> {
                     out.writeByte(ELECTION);
@@ -86,26 +81,24 @@ public final class PeerCodec {
                     out.writeLong(configVersion);
                     MessageCodec.write(out, electionMessage);
                 }
-                case Heartbeat(long settingsHash, PeerStatus status) -> {
-                    out.writeByte(HEARTBEAT);
-                    out.writeLong(settingsHash);
-                    writeStatus(out, status);
-                }
+                case Heartbeat heartbeat -> writeHeartbeat(out, heartbeat, "", "");
+                case PeerMessage.LegacyHeartbeat(var heartbeat, String reason, String takeover) ->
+                    writeHeartbeat(out, heartbeat, reason, takeover);
                 case PauseUpdate(long settingsHash, PauseNotice notice) -> {
                     out.writeByte(PAUSE);
                     out.writeLong(settingsHash);
                     writeNotice(out, notice);
                 }
-                case RecoveryReport(long epoch, RecoveryStatus status) -> {
+                case PeerMessage.LegacyRecovery(long epoch, RecoveryStatus status) -> {
                     out.writeByte(RECOVERY);
                     out.writeLong(epoch);
-                    writeRecovery(out, status);
+                    LegacyCodec.writeRecovery(out, status);
                 }
                 case PeerMessage.NewestKey(String fingerprint) -> {
                     out.writeByte(NEWEST_KEY);
                     out.writeUTF(fingerprint);
                 }
-                case PeerMessage.SettingsReport(var values) -> {
+                case PeerMessage.LegacySettings(var values) -> {
                     out.writeByte(SETTINGS);
                     out.writeByte(values.size());
                     for (var setting : new TreeMap<>(values).entrySet()) {
@@ -155,14 +148,14 @@ public final class PeerCodec {
             return switch (kind) {
                 case ELECTION -> new ElectionMessage(in.readLong(), in.readLong(), MessageCodec.read(in));
                 case HEALTH -> readHealth(in);
-                case HEARTBEAT -> new Heartbeat(in.readLong(), readStatus(in));
+                case HEARTBEAT -> readHeartbeat(in);
                 case CONNECTIONS -> readConnections(in);
                 case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
                 case SETTINGS -> readSettings(in);
                 case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean(), Math.max(0, in.read()));
                 case DELETIONS -> new Deletions(readKind(in), in.readLong(), readDeletions(in), readDeletions(in));
                 case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
-                case RECOVERY -> new RecoveryReport(in.readLong(), readRecovery(in));
+                case RECOVERY -> new PeerMessage.LegacyRecovery(in.readLong(), LegacyCodec.readRecovery(in));
                 default -> throw new IOException("unknown message type " + kind);
             };
 
@@ -176,7 +169,7 @@ public final class PeerCodec {
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
             values.put(in.readUTF(), in.readUTF());
         }
-        return new PeerMessage.SettingsReport(values);
+        return new PeerMessage.LegacySettings(values);
     }
 
     private static Deletions.Kind readKind(DataInputStream in) throws IOException {
@@ -215,7 +208,12 @@ public final class PeerCodec {
         return new MasterPorts(in.readUnsignedShort(), in.readUnsignedShort(), in.readUnsignedShort());
     }
 
-    private static void writeStatus(DataOutputStream out, PeerStatus status) throws IOException {
+    /** The two texts are empty unless the receiver runs release 0.5.0. */
+    private static void writeHeartbeat(DataOutputStream out, Heartbeat heartbeat, String reason, String takeover)
+            throws IOException {
+        PeerStatus status = heartbeat.status();
+        out.writeByte(HEARTBEAT);
+        out.writeLong(heartbeat.settingsHash());
         out.writeUTF(status.role().label());
         out.writeLong(status.epoch());
         out.writeLong(status.position().epoch());
@@ -223,7 +221,7 @@ public final class PeerCodec {
         out.writeLong(status.metadataId());
         out.writeBoolean(status.blank());
         out.writeBoolean(status.hot());
-        out.writeUTF(truncate(status.notReadyReason()));
+        out.writeUTF(LegacyCodec.truncate(reason));
         out.writeBoolean(status.holdsVirtualIp());
         out.writeUTF(status.hardwareAddress());
         out.writeUTF(status.masterVersion());
@@ -231,14 +229,18 @@ public final class PeerCodec {
         out.writeLong(status.wallMillis());
         out.writeLong(status.leaseMillis());
         // Omit a takeover record that is too long, because truncated JSON is useless.
-        out.writeUTF(status.takeover()
-                .filter(json -> prefixLength(json, MAX_TAKEOVER_BYTES) == json.length())
-                .orElse(""));
+        out.writeUTF(LegacyCodec.fitsHeartbeat(takeover) ? takeover : "");
         out.writeLong(status.unreplayed());
         out.writeUTF(status.notReadyId());
     }
 
-    private static void writeHealth(DataOutputStream out, HealthReport report) throws IOException {
+    private static List<Problem> withoutTexts(List<Flag> flags) {
+        return flags.stream().map(flag -> flag.id().problem(flag.node(), "", "")).toList();
+    }
+
+    /** All texts are empty unless the receiver runs release 0.5.0. */
+    private static void writeHealth(
+            DataOutputStream out, HealthReport report, List<Problem> problems, String termination) throws IOException {
         out.writeLong(report.knownConfigVersion());
         out.writeLong(report.configVersion());
         out.writeLong(report.configDigest());
@@ -247,24 +249,27 @@ public final class PeerCodec {
         for (String address : report.hardwareAddresses()) {
             out.write(MAC.parseHex(address));
         }
-        out.writeByte(report.degradations().size());
-        for (Problem degradation : report.degradations()) {
-            out.writeUTF(degradation.subject());
-            out.writeUTF(degradation.id().name());
-            out.writeUTF(truncate(degradation.text()));
+        out.writeByte(problems.size());
+        for (Problem problem : problems) {
+            out.writeUTF(problem.subject());
+            out.writeUTF(problem.id().name());
+            out.writeUTF(LegacyCodec.truncate(problem.text()));
         }
-        // The reason for the termination is shortened further if long names would make the report exceed a datagram.
         int following = Short.BYTES + (report.finalPosition().isPresent() ? 1 + 2 * Long.BYTES : 0);
-        int room = Math.min(MAX_REASON_BYTES, DatagramTransport.MAX_PAYLOAD_BYTES - out.size() - following);
-        out.writeUTF(report.termination().substring(0, prefixLength(report.termination(), room)));
+        out.writeUTF(LegacyCodec.truncate(termination, DatagramTransport.MAX_PAYLOAD_BYTES - out.size() - following));
         if (report.finalPosition().isPresent()) {
             out.writeBoolean(true);
             out.writeLong(report.finalPosition().get().epoch());
             out.writeLong(report.finalPosition().get().version());
+        } else if (report.reportVersion() != 0) {
+            out.writeBoolean(false);
+        }
+        if (report.reportVersion() != 0) {
+            out.writeLong(report.reportVersion());
         }
     }
 
-    private static HealthReport readHealth(DataInputStream in) throws IOException {
+    private static PeerMessage readHealth(DataInputStream in) throws IOException {
         long knownConfigVersion = in.readLong();
         long configVersion = in.readLong();
         long configDigest = in.readLong();
@@ -275,7 +280,7 @@ public final class PeerCodec {
             in.readFully(address);
             addresses.add(MAC.formatHex(address));
         }
-        List<Problem> degradations = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
             String node = in.readUTF();
             String cause = in.readUTF();
@@ -283,128 +288,25 @@ public final class PeerCodec {
             // Skip a cause that only another release knows: takeovers depend on the rest of the report.
             for (ProblemId id : ProblemId.values()) {
                 if (id.name().equals(cause)) {
-                    degradations.add(id.problem(node, message, ""));
+                    problems.add(id.problem(node, message, ""));
                 }
             }
         }
         String termination = in.readUTF();
-        // The message of release 0.2.0 ends before this field.
+        // The message of release 0.5.0 ends before or after this field.
         Optional<Position> end =
                 in.read() > 0 ? Optional.of(new Position(in.readLong(), in.readLong())) : Optional.empty();
-        return new HealthReport(
+        long version = in.available() >= Long.BYTES ? in.readLong() : 0;
+        var report = new HealthReport(
                 knownConfigVersion,
                 configVersion,
                 configDigest,
                 accountsDigest,
                 addresses,
-                degradations,
-                termination,
-                end);
-    }
-
-    private static void writeRecovery(DataOutputStream out, RecoveryStatus status) throws IOException {
-        out.writeBoolean(status.active());
-        out.writeUTF(status.phase().name());
-        out.writeLong(status.elapsedMillis());
-        out.writeLong(status.registrationMillis().orElse(-1L));
-        out.writeInt(status.chunkserversConnected());
-        out.writeInt(status.chunkserversExpected());
-        out.writeLong(status.copiesRegistered());
-        out.writeLong(status.copiesExpected());
-        out.writeLong(status.remainingMillis().orElse(-1L));
-        out.writeInt(status.proxiedClients());
-        out.writeLong(status.proxiedClientsTotal());
-        out.writeInt(status.delayedRequests());
-        out.writeLong(status.delayedRequestsTotal());
-        out.writeInt(status.resolvedCreates());
-        out.writeUTF(truncate(status.proxyFailure().orElse("")));
-        out.writeBoolean(status.appends().isPresent());
-        if (status.appends().isPresent()) {
-            AppendOutcome appends = status.appends().get();
-            out.writeBoolean(appends.preserved());
-            out.writeInt(appends.fileCount());
-            writeTexts(out, appends.files());
-            writeSessions(out, appends.absentSessions());
-        }
-        out.writeUTF(truncate(status.waitingFor().orElse("")));
-        out.writeBoolean(status.paced());
-        if (status.resends().isPresent()) {
-            ResendOutcome resends = status.resends().get();
-            out.writeBoolean(true);
-            out.writeInt(resends.failedCount());
-            writeTexts(out, resends.failed());
-            writeSessions(out, resends.absentSessions());
-        }
-    }
-
-    private static Optional<AppendOutcome> readAppends(DataInputStream in) throws IOException {
-        if (!in.readBoolean()) {
-            return Optional.empty();
-        }
-        return Optional.of(new AppendOutcome(in.readBoolean(), in.readInt(), readTexts(in), readSessions(in)));
-    }
-
-    /**
-     * Reads the outcome for the requests that clients may have resent after a takeover. Returns empty if the message
-     * has none, as in release 0.1.0, whose message ends before this field.
-     */
-    private static Optional<ResendOutcome> readResends(DataInputStream in) throws IOException {
-        return in.read() > 0
-                ? Optional.of(new ResendOutcome(in.readInt(), readTexts(in), readSessions(in)))
-                : Optional.empty();
-    }
-
-    private static void writeTexts(DataOutputStream out, List<String> texts) throws IOException {
-        out.writeByte(texts.size());
-        for (String text : texts) {
-            out.writeUTF(truncate(text));
-        }
-    }
-
-    private static List<String> readTexts(DataInputStream in) throws IOException {
-        List<String> texts = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            texts.add(in.readUTF());
-        }
-        return texts;
-    }
-
-    private static void writeSessions(DataOutputStream out, List<Long> sessions) throws IOException {
-        out.writeByte(sessions.size());
-        for (long session : sessions) {
-            out.writeInt((int) session);
-        }
-    }
-
-    private static List<Long> readSessions(DataInputStream in) throws IOException {
-        List<Long> sessions = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            sessions.add(Integer.toUnsignedLong(in.readInt()));
-        }
-        return sessions;
-    }
-
-    private static RecoveryStatus readRecovery(DataInputStream in) throws IOException {
-        return new RecoveryStatus(
-                in.readBoolean(),
-                RecoveryStatus.Phase.valueOf(in.readUTF()),
-                in.readLong(),
-                Optional.of(in.readLong()).filter(millis -> millis >= 0),
-                in.readInt(),
-                in.readInt(),
-                in.readLong(),
-                in.readLong(),
-                Optional.of(in.readLong()).filter(millis -> millis >= 0),
-                in.readInt(),
-                in.readLong(),
-                in.readInt(),
-                in.readLong(),
-                in.readInt(),
-                Optional.of(in.readUTF()).filter(reason -> !reason.isEmpty()),
-                readAppends(in),
-                Optional.of(in.readUTF()).filter(event -> !event.isEmpty()),
-                in.readBoolean(),
-                readResends(in));
+                Flag.of(problems),
+                end,
+                version);
+        return version == 0 ? new PeerMessage.LegacyHealth(report, problems, termination) : report;
     }
 
     private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {
@@ -413,7 +315,7 @@ public final class PeerCodec {
         out.writeLong(notice.remainingMillis());
         out.writeUTF(notice.note());
         out.writeBoolean(notice.renewed());
-        out.writeUTF(truncate(notice.problem()));
+        out.writeUTF(LegacyCodec.truncate(notice.problem()));
     }
 
     private static PauseNotice readNotice(DataInputStream in) throws IOException {
@@ -445,50 +347,41 @@ public final class PeerCodec {
         };
     }
 
-    /** Returns whether a received reason is so long that its sender may have cut off the end. */
-    public static boolean mayBeTruncated(String reason) {
-        String longer = reason + "\u20ac"; // This character needs three bytes, which is the maximum.
-        return truncate(longer).length() < longer.length();
-    }
-
-    private static String truncate(String text) {
-        return text.substring(0, prefixLength(text, MAX_REASON_BYTES));
-    }
-
-    /**
-     * Returns the length of the longest prefix that {@link DataOutputStream#writeUTF} encodes in at most the given
-     * number of bytes.
-     */
-    private static int prefixLength(String text, int maxBytes) {
-        int bytes = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            bytes += c >= 1 && c <= 0x7f ? 1 : c <= 0x7ff ? 2 : 3;
-            if (bytes > maxBytes) {
-                return i;
-            }
-        }
-        return text.length();
-    }
-
-    private static PeerStatus readStatus(DataInputStream in) throws IOException {
-        return new PeerStatus(
-                Role.parse(in.readUTF()),
-                in.readLong(),
-                new Position(in.readLong(), in.readLong()),
-                in.readLong(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readUTF(),
-                in.readBoolean(),
-                in.readUTF(),
-                in.readUTF(),
-                readPorts(in),
-                in.readLong(),
-                in.readLong(),
-                Optional.of(in.readUTF()).filter(json -> !json.isEmpty()),
+    private static PeerMessage readHeartbeat(DataInputStream in) throws IOException {
+        long settingsHash = in.readLong();
+        Role role = Role.parse(in.readUTF());
+        long epoch = in.readLong();
+        var position = new Position(in.readLong(), in.readLong());
+        long metadataId = in.readLong();
+        boolean blank = in.readBoolean();
+        boolean hot = in.readBoolean();
+        String reason = in.readUTF();
+        boolean holdsVirtualIp = in.readBoolean();
+        String hardwareAddress = in.readUTF();
+        String masterVersion = in.readUTF();
+        MasterPorts ports = readPorts(in);
+        long wallMillis = in.readLong();
+        long leaseMillis = in.readLong();
+        String takeover = in.readUTF();
+        var status = new PeerStatus(
+                role,
+                epoch,
+                position,
+                metadataId,
+                blank,
+                hot,
+                holdsVirtualIp,
+                hardwareAddress,
+                masterVersion,
+                ports,
+                wallMillis,
+                leaseMillis,
                 in.readLong(),
                 in.readUTF());
+        var heartbeat = new Heartbeat(settingsHash, status);
+        return reason.isEmpty() && takeover.isEmpty()
+                ? heartbeat
+                : new PeerMessage.LegacyHeartbeat(heartbeat, reason, takeover);
     }
 
     private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {

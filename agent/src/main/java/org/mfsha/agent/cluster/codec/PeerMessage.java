@@ -5,12 +5,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Message;
 import org.mfsha.moosefs.recovery.Deletion;
 
-/** A message that one agent sends to another in a single datagram. */
+/**
+ * A message that one agent sends to another in a single datagram. Anything that only the status needs belongs in the
+ * {@link org.mfsha.agent.cluster.status.NodeReport} instead.
+ */
 public sealed interface PeerMessage {
     /**
      * Carries a message of the election protocol.
@@ -37,9 +42,10 @@ public sealed interface PeerMessage {
      * @param accountsDigest the digest of the IDs of the users and groups named in the exports; 0 while they are not
      *     resolved
      * @param hardwareAddresses the MAC addresses of the interfaces that may answer ARP requests for the virtual IP
-     * @param termination the reason why the sender's mfsmaster terminated recently; empty if it did not
+     * @param flags the problems that affect a takeover
      * @param finalPosition the end of the sender's log when its agent last shut down as the leader; empty if it never
-     *     did, and for release 0.2.0
+     *     did
+     * @param reportVersion changes with the sender's report, which the receiver then fetches; 0 if it publishes none
      */
     record HealthReport(
             long knownConfigVersion,
@@ -47,20 +53,43 @@ public sealed interface PeerMessage {
             long configDigest,
             long accountsDigest,
             List<String> hardwareAddresses,
-            List<Problem> degradations,
-            String termination,
-            Optional<Position> finalPosition)
+            List<Flag> flags,
+            Optional<Position> finalPosition,
+            long reportVersion)
             implements PeerMessage {
         /** Limits the number of MAC addresses, so that the report fits into a datagram. */
         public static final int MAX_ADDRESSES = 16;
 
-        /** Limits the number of degradations. Further ones are reported once these are resolved. */
-        public static final int MAX_DEGRADATIONS = 3;
-
-        /** Copies the lists, and truncates them to their limits. */
+        /** Copies the lists, and limits the number of addresses. */
         public HealthReport {
             hardwareAddresses = hardwareAddresses.stream().limit(MAX_ADDRESSES).toList();
-            degradations = degradations.stream().limit(MAX_DEGRADATIONS).toList();
+            flags = List.copyOf(flags);
+        }
+
+        /** Returns a copy that announces the given version of the sender's report. */
+        public HealthReport announcing(long version) {
+            return new HealthReport(
+                    knownConfigVersion,
+                    configVersion,
+                    configDigest,
+                    accountsDigest,
+                    hardwareAddresses,
+                    flags,
+                    finalPosition,
+                    version);
+        }
+    }
+
+    /** States that a node has a problem that affects a takeover. The sender's report describes the problem. */
+    record Flag(String node, ProblemId id) {
+        /** Returns the flags of those problems that affect a takeover. */
+        public static List<Flag> of(List<Problem> problems) {
+            return problems.stream()
+                    .filter(problem -> problem.id().scope() == Scope.DEGRADATION
+                            || problem.id() == ProblemId.STANDBY_TRACKING_INCOMPLETE)
+                    .map(problem -> new Flag(problem.subject(), problem.id()))
+                    .distinct()
+                    .toList();
         }
     }
 
@@ -87,6 +116,7 @@ public sealed interface PeerMessage {
     record VoterReport(boolean established, boolean lost, int level) implements PeerMessage {
         private static final int DELETIONS_LEVEL = 1;
         private static final int PLACEHOLDERS_LEVEL = 2;
+        private static final int REPORTS_LEVEL = 2;
 
         /** Creates a report of this release. */
         public VoterReport(boolean established, boolean lost) {
@@ -96,6 +126,11 @@ public sealed interface PeerMessage {
         /** Returns whether the sender understands {@link Deletions}. */
         public boolean recordsDeletions() {
             return level >= DELETIONS_LEVEL;
+        }
+
+        /** Returns whether the sender fetches reports. If not, it needs the {@link Legacy} messages. */
+        public boolean fetchesReports() {
+            return level >= REPORTS_LEVEL;
         }
 
         /** Returns whether the sender distinguishes placeholder chunkservers from real ones. */
@@ -138,26 +173,12 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** The cluster-wide settings in effect on the sender, by key; sent with each of its heartbeats. */
-    record SettingsReport(Map<String, String> values) implements PeerMessage {
-        public SettingsReport {
-            values = Map.copyOf(values);
-        }
-    }
-
     /**
      * A node's view of the current pause.
      *
      * @param settingsHash the sender's settings hash, as in {@link ElectionMessage}
      */
     record PauseUpdate(long settingsHash, PauseNotice notice) implements PeerMessage {}
-
-    /**
-     * The state of the leader's recovery, sent with each of its heartbeats.
-     *
-     * @param epoch the epoch of the takeover that started the recovery; a later epoch bump does not change it
-     */
-    record RecoveryReport(long epoch, RecoveryStatus status) implements PeerMessage {}
 
     /**
      * One part of the list of the leader's established client connections. The next leader uses the list to reset these
@@ -178,4 +199,19 @@ public sealed interface PeerMessage {
             connections = List.copyOf(connections);
         }
     }
+
+    /** A part of a report in the form of release 0.5.0; see {@link LegacyReports}. */
+    sealed interface Legacy extends PeerMessage {}
+
+    /** A heartbeat with the reason why the sender is not ready, and its takeover as JSON. One of them may be empty. */
+    record LegacyHeartbeat(Heartbeat heartbeat, String notReadyReason, String takeover) implements Legacy {}
+
+    /** A health report with problems instead of flags, and with the reason why mfsmaster has terminated, if it has. */
+    record LegacyHealth(HealthReport health, List<Problem> problems, String termination) implements Legacy {}
+
+    /** The cluster-wide settings in effect on the sender, by key. */
+    record LegacySettings(Map<String, String> values) implements Legacy {}
+
+    /** The state of the recovery after the sender's takeover of an epoch. */
+    record LegacyRecovery(long epoch, RecoveryStatus status) implements Legacy {}
 }

@@ -1,6 +1,5 @@
 package org.mfsha.agent.cluster.codec;
 
-import java.util.Optional;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -14,7 +13,6 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param metadataId the MooseFS metadata ID of the node's data; 0 for none
  * @param blank whether the node has never accepted an epoch and has no files that could be metadata
  * @param hot whether the node could start serving immediately
- * @param notReadyReason the reason why the node is not hot; empty if it is hot
  * @param holdsVirtualIp whether the virtual IP is assigned to the node's interface and that interface has a link
  * @param hardwareAddress the MAC address of that interface, as six hexadecimal bytes; empty if unknown
  * @param masterVersion the {@link org.mfsha.moosefs.wire.MasterRelease#text} of the node's running mfsmaster, such as
@@ -22,9 +20,8 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param masterPorts the ports on which the node's mfsmaster listens, or would listen as the leader
  * @param wallMillis the node's wall-clock time, in milliseconds since 1970
  * @param leaseMillis the remaining lease time, if the node is the leader
- * @param takeover the node's last takeover as one line of JSON; empty if it has not taken over since its agent started
  * @param unreplayed how many entries of the node's log its standby mfsmaster has yet to replay
- * @param notReadyId the ID of the first reason in {@code notReadyReason}, which an older agent may not know
+ * @param notReadyId the ID of the main reason why the node is not hot, which an older agent may not know
  */
 public record PeerStatus(
         Role role,
@@ -33,13 +30,11 @@ public record PeerStatus(
         long metadataId,
         boolean blank,
         boolean hot,
-        String notReadyReason,
         boolean holdsVirtualIp,
         String hardwareAddress,
         String masterVersion,
         MasterPorts masterPorts,
         long wallMillis,
         long leaseMillis,
-        Optional<String> takeover,
         long unreplayed,
         String notReadyId) {}

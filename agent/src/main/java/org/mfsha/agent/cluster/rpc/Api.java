@@ -197,18 +197,33 @@ public final class Api {
      *
      * @param user the operator's user name
      * @param reason the reason that is shown to other operators; may be empty
+     * @param dissolution whether the request is to dissolve the cluster instead, or to cancel that; empty if release
+     *     0.5.0 has sent or forwarded it
      */
-    public record SetMaintenance(String node, boolean enabled, String user, String reason) {
-        /**
-         * The reason that marks a maintenance request as one to dissolve the cluster, or to cancel that. {@code mfsha
-         * leave} sends it. It must not change, because release 0.4.0 sends and expects it.
-         */
-        public static final String DISSOLUTION = "mfsha leave: do NOT end this while a plain mfsmaster serves";
+    public record SetMaintenance(
+            String node, boolean enabled, String user, String reason, Optional<Boolean> dissolution) {
+        /** The reason with which release 0.5.0 marks and recognizes a dissolution. */
+        private static final String LEGACY_MARKER = "mfsha leave: do NOT end this while a plain mfsmaster serves";
 
         /**
          * The reply of an agent that has recorded the dissolution.
          */
         public static final String DISSOLVED = "dissolved";
+
+        /** Creates a request that concerns only the maintenance mode, whatever its reason says. */
+        public SetMaintenance(String node, boolean enabled, String user, String reason) {
+            this(node, enabled, user, reason, Optional.of(false));
+        }
+
+        /** Returns the request of {@code mfsha leave} to dissolve the cluster, or to cancel that. */
+        public static SetMaintenance ofDissolution(String node, boolean dissolved, String user) {
+            return new SetMaintenance(node, dissolved, user, LEGACY_MARKER, Optional.of(true));
+        }
+
+        /** Returns whether this request concerns the dissolution of the cluster. */
+        public boolean isDissolution() {
+            return dissolution.orElse(reason.equals(LEGACY_MARKER));
+        }
     }
 
     /** A change of the membership. */

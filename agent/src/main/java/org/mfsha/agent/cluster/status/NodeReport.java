@@ -1,7 +1,9 @@
 package org.mfsha.agent.cluster.status;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Everything that a node tells the others for their status. It travels as JSON over a stream, so nothing is shortened.
@@ -33,15 +35,51 @@ public record NodeReport(
         settings = List.copyOf(settings);
     }
 
+    /** Returns a report that contains only the given problems. */
+    public static NodeReport of(List<Problem> problems) {
+        return new NodeReport(
+                problems, Optional.empty(), List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** Returns the problem that a node's report is incomplete or old. */
+    public static Problem missing(String node, String reason) {
+        return new Problem(
+                ProblemId.REPORT_MISSING,
+                node,
+                node + " may have problems that are unknown here",
+                reason,
+                "run `mfsha status` on " + node);
+    }
+
+    /** Returns the values of the settings by their keys. */
+    public Map<String, String> settingsByKey() {
+        Map<String, String> values = new TreeMap<>();
+        settings.forEach(setting -> values.put(setting.key(), setting.value()));
+        return values;
+    }
+
     /**
      * The reasons why a node cannot take over.
      *
      * @param id the ID of the most important reason, as in the node's heartbeat
      */
-    public record NotReady(String id, String message) {}
+    public record NotReady(String id, String message) {
+        /** Returns empty if the message is empty. */
+        public static Optional<NotReady> of(String id, String message) {
+            return message.isEmpty() ? Optional.empty() : Optional.of(new NotReady(id, message));
+        }
+    }
 
     /** A key of {@code mfsha.cfg}, and its value. */
-    public record Setting(String key, String value) {}
+    public record Setting(String key, String value) {
+        /** Converts a map to a list that is sorted by key. */
+        public static List<Setting> listOf(Map<String, String> values) {
+            return values.entrySet().stream()
+                    .sorted(Map.Entry.comparingByKey())
+                    .map(entry -> new Setting(entry.getKey(), entry.getValue()))
+                    .toList();
+        }
+    }
 
     /**
      * The facts that only the leader knows. {@code ReplicaReport.serving} builds this record for each heartbeat, and

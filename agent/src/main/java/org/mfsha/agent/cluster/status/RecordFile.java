@@ -6,13 +6,11 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.files.DurableFile;
-import tools.jackson.core.JacksonException;
 import tools.jackson.jr.ob.JSON;
 
 /** Stores records in an append-only file, one JSON object per line. Not thread-safe. */
@@ -76,10 +74,10 @@ public final class RecordFile<R extends Record> {
     }
 
     /** Parses one line of JSON. Logs a warning and returns empty if the line is not a valid record. */
-    public Optional<R> parse(String line) {
+    private Optional<R> parse(String line) {
         try {
-            return Optional.of(RecordJson.read(type, JSON.std.anyFrom(line)));
-        } catch (IllegalArgumentException | DateTimeException | JacksonException e) {
+            return Optional.of(RecordJson.parse(type, line));
+        } catch (IllegalArgumentException e) {
             // The line and the exception's message may contain names of files, which must not reach a support bundle.
             LOG.log(
                     Level.WARNING,

@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.mfsha.agent.workers.Failures;
+import tools.jackson.core.JacksonException;
 import tools.jackson.jr.ob.JSON;
 
 /**
@@ -101,6 +103,19 @@ public final class RecordJson {
             throw new IllegalArgumentException("invalid " + type.getSimpleName() + ": " + Failures.causeMessage(e), e);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not instantiate " + type, e);
+        }
+    }
+
+    /**
+     * Parses JSON text as a record.
+     *
+     * @throws IllegalArgumentException if the text is not valid
+     */
+    public static <R extends Record> R parse(Class<R> type, String json) {
+        try {
+            return read(type, JSON.std.anyFrom(json));
+        } catch (DateTimeException | JacksonException e) {
+            throw new IllegalArgumentException("invalid JSON for " + type.getSimpleName(), e);
         }
     }
 

@@ -69,6 +69,10 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (!causes.isEmpty()) {
             return Optional.of("the cluster cannot lose a host now, because of " + String.join(", ", causes));
         }
+        List<String> unknown = layout.voting().stream().filter(status::lacksReportOf).toList();
+        if (!unknown.isEmpty()) {
+            return Optional.of("the state of " + String.join(", ", unknown) + " is unknown");
+        }
         if (status.pause().isPresent()) {
             return Optional.of("no node takes over while failover is paused");
         }
@@ -142,7 +146,9 @@ public record RiskRule(Status status, boolean external, boolean strict) {
      */
     public List<Risk> risksOfApplying() {
         boolean serves = status.leader().isPresent() && !hasProblem(ProblemId.CLIENTS_BLOCKED);
-        boolean canReplicate = layout().hasStandby(Member::stores) && !hasProblem(ProblemId.SYNCHRONOUS_FAILED);
+        boolean canReplicate = layout().hasStandby(Member::stores)
+                && !hasProblem(ProblemId.SYNCHRONOUS_FAILED)
+                && status.leader().filter(status::lacksReportOf).isEmpty();
         if (!strict || !serves || canReplicate) {
             return List.of();
         }

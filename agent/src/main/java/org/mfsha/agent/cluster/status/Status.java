@@ -42,6 +42,7 @@ public record Status(
     /** The problems that release 0.4.0 does not know. */
     private static final Set<ProblemId> ADDED_AFTER_0_4 = Set.of(
             ProblemId.NO_SPARE_VOTE,
+            ProblemId.REPORT_MISSING,
             ProblemId.CHUNKS_REVERTED,
             ProblemId.REPLIES_LOST,
             ProblemId.INTERPOSER_UNVERIFIED,
@@ -56,6 +57,13 @@ public record Status(
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
+    }
+
+    /** Returns whether a reachable node may have problems that this status does not list. */
+    public boolean lacksReportOf(String name) {
+        return problems.stream()
+                .anyMatch(problem -> problem.id() == ProblemId.REPORT_MISSING
+                        && problem.subject().equals(name));
     }
 
     /** Returns a copy with the last takeover replaced. */

@@ -23,6 +23,8 @@ import org.mfsha.core.history.EpochRecord.Reason;
  * @param recovery the outcome of the recovery; empty until it has finished, or if the leader never reported it
  * @param warning a danger to data that the takeover could not exclude, with its remedy
  * @param reverted the outdated copies that mfsmaster has accepted at any time of this leadership
+ * @param unverifiedChunks the number of chunk operations whose outcome is unknown; empty if an older release wrote the
+ *     record
  */
 public record TakeoverRecord(
         long epoch,
@@ -37,15 +39,13 @@ public record TakeoverRecord(
         boolean hasAllAcked,
         Optional<RecoveryRecord> recovery,
         Optional<String> warning,
-        Optional<RevertedChunks> reverted) {
+        Optional<RevertedChunks> reverted,
+        Optional<Long> unverifiedChunks) {
     /** The reason of a takeover that undid changes at the operator's request. */
     public static final String ROLLBACK = "rollback";
 
     /** The reason of a takeover by a node whose host had lost power or crashed, while there was no leader. */
     public static final String COLD_START = "cold-start";
-
-    /** The text that follows the number in the warning of a takeover that could not verify some chunk operations. */
-    public static final String UNVERIFIED_CHUNKS = " chunk operations are unverified";
 
     public TakeoverRecord {
         phases = List.copyOf(phases);
@@ -81,6 +81,11 @@ public record TakeoverRecord(
                         || (reason.equals(RecordJson.label(Reason.LEASE_LOST)) && leaderReplaced));
     }
 
+    /** Returns whether chunk operations are unverified. In a record of an older release, any warning may mean that. */
+    public boolean mayHaveUnverifiedChunks() {
+        return unverifiedChunks.map(count -> count > 0).orElse(warning.isPresent());
+    }
+
     /** Returns a copy with the lost changes and their count replaced. */
     public TakeoverRecord withLost(List<String> descriptions, long count) {
         return new TakeoverRecord(
@@ -96,7 +101,8 @@ public record TakeoverRecord(
                 hasAllAcked,
                 recovery,
                 warning,
-                reverted);
+                reverted,
+                unverifiedChunks);
     }
 
     /** Returns a copy in which the first two phases are one. There must be at least two. */
@@ -117,7 +123,8 @@ public record TakeoverRecord(
                 hasAllAcked,
                 recovery,
                 warning,
-                reverted);
+                reverted,
+                unverifiedChunks);
     }
 
     /** Returns a copy with the recovery outcome replaced. */
@@ -140,6 +147,7 @@ public record TakeoverRecord(
                 hasAllAcked,
                 outcome,
                 warning,
-                chunks);
+                chunks,
+                unverifiedChunks);
     }
 }

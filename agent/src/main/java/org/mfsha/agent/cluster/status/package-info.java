@@ -5,7 +5,7 @@
  *
  * <p>To report a new value, add a record component here and populate it in {@code runtime.StatusCollector}. The
  * component must be an {@link java.util.Optional}, because during an upgrade a new command may query an old agent that
- * does not send it. Nodes send their own state to each other in {@code cluster.codec.PeerStatus}. The documentation
+ * does not send it. Nodes send their own state to each other in a {@code NodeReport}. The documentation
  * contains sample output of {@code mfsha status}, which a test compares with the real output.
  *
  * <p>To report a new problem, add a row to {@link org.mfsha.agent.cluster.status.ProblemId} and describe it in

@@ -216,7 +216,7 @@ public final class Standby implements ReplicaLog, AutoCloseable {
         }
         rejectedEntry(master, changelog, lines).ifPresent(failures::rejected);
         String message = "mfsmaster could not load the replica: " + cause;
-        throw cause.contains("(signal 9)") && master.rejectedEntry().isEmpty()
+        throw master.hasExitedOnSigkill() && master.rejectedEntry().isEmpty()
                 ? new LoadKilledException(message)
                 : new IOException(message);
     }

@@ -156,6 +156,7 @@ public final class FindingExamples {
                 false,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
         return StatusExamples.of("m1", Optional.of("m1"), "", 2, List.of(), List.of())
                 .withLastTakeover(Optional.of(takeover));

@@ -34,6 +34,7 @@ final class Snapshots {
             false,
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
 
     private Snapshots() {}

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,7 @@ final class DissolveOperationTest {
     private String request(String origin, boolean dissolved) throws IOException, OperationException {
         return new DissolveOperation(new Dissolution(data), new CoreClient(new EventQueue(), view))
                 .run(
-                        new Api.SetMaintenance("m2", dissolved, "root", Api.SetMaintenance.DISSOLUTION),
+                        Api.SetMaintenance.ofDissolution("m2", dissolved, "root"),
                         Caller.LOCAL.onNode(origin));
     }
 
@@ -64,12 +65,23 @@ final class DissolveOperationTest {
         assertThat(new Dissolution(data).lastLeaderEpoch()).isEmpty();
     }
 
-    /** {@code PeerCodec} cuts a reason after 225 bytes. */
+    /** A heartbeat for release 0.5.0 has room for 225 bytes. */
     @Test
     void remediesFitIntoAHeartbeatWithALongNodeName() throws Exception {
         request("n".repeat(32), true);
 
         Optional<String> reason = new Dissolution(data).blocker();
         assertThat(reason.orElseThrow().getBytes(StandardCharsets.UTF_8)).hasSizeLessThanOrEqualTo(225);
+    }
+
+    @Test
+    void reasonDissolvesTheClusterOnlyInARequestOfTheOldRelease() {
+        var request = Api.SetMaintenance.ofDissolution("m2", true, "root");
+        var ofOperator = new Api.SetMaintenance("m2", true, "root", request.reason());
+        var ofOldRelease = new Api.SetMaintenance("m2", true, "root", request.reason(), Optional.empty());
+
+        assertThat(List.of(request, ofOperator, ofOldRelease))
+                .map(Api.SetMaintenance::isDissolution)
+                .containsExactly(true, false, true);
     }
 }

@@ -25,9 +25,9 @@ import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
@@ -110,7 +110,7 @@ final class SwitchoverOperationTest {
 
     @Test
     void refusesADegradedTargetUnlessForced() {
-        health.accept("m3", new HealthReport(0, 0, 0, 0, List.of(), List.of(SLOW), "", Optional.empty()));
+        PeerStatuses.report(health, "m3", SLOW);
         assertThatThrownBy(() -> switchOverTo("m3", false)).hasMessageContaining("m3 is degraded: its disk is slow");
         assertThatThrownBy(() -> switchOverTo("m3", true)).hasMessageContaining("before-switchover/10-no");
     }
@@ -128,7 +128,7 @@ final class SwitchoverOperationTest {
 
     private void reportConfigWarning(String node) {
         var warning = ProblemId.CONFIG_WARNING.problem(node, "a typo", "");
-        health.accept(node, new HealthReport(0, 0, 0, 0, List.of(), List.of(warning), "", Optional.empty()));
+        PeerStatuses.report(health, node, warning);
     }
 
     @Test

@@ -53,7 +53,7 @@ final class ConfigRolloutTest {
 
     private void report(long persisted, long installed, String... names) {
         for (String name : names) {
-            reports.put(name, new HealthReport(persisted, installed, 0, 0, List.of(), List.of(), "", Optional.empty()));
+            reports.put(name, new HealthReport(persisted, installed, 0, 0, List.of(), List.of(), Optional.empty(), 1));
         }
     }
 

@@ -14,7 +14,7 @@ class LeaderProbeTest {
 
     @Test
     void replyRefutesReportAboutTheSameEndpoint() {
-        assertThat(reached.refutes(List.of(LeaderProbe.report("m2", "m1", List.of(FIRST)))))
+        assertThat(reached.refutes(List.of(List.of("10.77.0.100:9421"))))
                 .isTrue();
         assertThat(reached.refutes(List.of())).isFalse();
     }
@@ -22,17 +22,22 @@ class LeaderProbeTest {
     @Test
     void replyDoesNotRefuteReportAboutAnUnknownVirtualIp() {
         var reports = List.of(
-                LeaderProbe.report("m2", "m1", List.of(FIRST)), LeaderProbe.report("m3", "m1", List.of(SECOND)));
+                List.of("10.77.0.100:9421"), List.of("110.77.0.100:9421"));
 
         assertThat(reached.refutes(reports)).isFalse();
     }
 
     @Test
     void replyMustCoverEveryEndpointOfAReport() {
-        var reports = List.of(LeaderProbe.report("m2", "m1", List.of(SECOND, FIRST)));
+        var reports = List.of(List.of("110.77.0.100:9421", "10.77.0.100:9421"));
 
         assertThat(reached.refutes(reports)).isFalse();
         assertThat(new LeaderProbe.Reached("m1", List.of(FIRST, SECOND)).refutes(reports))
                 .isTrue();
+    }
+
+    @Test
+    void replyDoesNotRefuteReportWhoseEndpointsAreUnknown() {
+        assertThat(reached.refutes(List.of(List.of()))).isFalse();
     }
 }

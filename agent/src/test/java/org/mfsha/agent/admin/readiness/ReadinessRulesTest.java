@@ -73,7 +73,7 @@ final class ReadinessRulesTest {
                 "m2",
                 new ConfigSync.State(version, digest, accounts, List.of()),
                 "m1",
-                new HealthReport(1, 1, 10, 20, List.of(), List.of(), "", Optional.empty()));
+                new HealthReport(1, 1, 10, 20, List.of(), List.of(), Optional.empty(), 1));
     }
 
     @ParameterizedTest

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.Problem;
@@ -64,38 +65,45 @@ final class PeerCodecTest {
     @ParameterizedTest
     @ValueSource(strings = {"LATER_NAME", "PROXY_PATH"})
     void healthReportSurvivesAnUnknownProblemId(String cause) throws IOException {
-        var unknown = ProblemId.COLD_START.problem("m1", "first", "");
-        var known = ProblemId.CLOCK_OFFSET.problem("m2", "second", "");
+        var unknown = new Flag("m1", ProblemId.COLD_START);
+        var known = new Flag("m2", ProblemId.CLOCK_OFFSET);
         byte[] sent = PeerCodec.encode(
-                new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), "end", Optional.empty()));
+                new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), Optional.empty(), 7));
         String other = new String(sent, StandardCharsets.ISO_8859_1).replace("COLD_START", cause);
 
         assertThat(PeerCodec.decode(other.getBytes(StandardCharsets.ISO_8859_1)))
-                .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), "end", Optional.empty()));
+                .isEqualTo(new HealthReport(4, 3, 2, 1, List.of(), List.of(known), Optional.empty(), 7));
     }
 
     @Test
-    void healthReportAppendsFinalPositionToMessageOfEarlierReleases() throws IOException {
-        var report = new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end", Optional.of(new Position(5, 9000)));
+    void healthReportAppendsVersionToMessageOfEarlierReleases() throws IOException {
+        var report = new HealthReport(4, 3, 2, 1, List.of(), List.of(), Optional.of(new Position(5, 9000)), 7);
 
         byte[] bytes = PeerCodec.encode(report);
 
         assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
         assertThat(bytes)
                 .startsWith(
-                        PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(), "end", Optional.empty())));
+                        PeerCodec.encode(new PeerMessage.LegacyHealth(report.announcing(0), List.of(), "")));
     }
 
     @Test
     void longestHealthReportFitsInDatagram() {
         List<String> addresses = Collections.nCopies(HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe");
         String text = "x".repeat(1_000);
-        for (ProblemId id : ProblemId.values()) {
-            List<Problem> found = Collections.nCopies(
-                    HealthReport.MAX_DEGRADATIONS, id.problem(LONGEST_NODE_ID.name(), text, ""));
-            var report = new HealthReport(4, 3, 2, 1, addresses, found, text, Optional.of(MAX_POSITION));
+        List<Problem> all = Stream.of(ProblemId.values())
+                .map(id -> id.problem(LONGEST_NODE_ID.name(), text, ""))
+                .toList();
+        // A node can flag each problem of its own, and one problem of each other member.
+        List<Flag> flags = new ArrayList<>(Flag.of(all));
+        int members = MemberSetCodec.MAX_BYTES / LONGEST_NODE_ID.name().length();
+        flags.addAll(Collections.nCopies(members, new Flag(LONGEST_NODE_ID.name(), ProblemId.CLIENT_PATH)));
+        var report = new HealthReport(4, 3, 2, 1, addresses, flags, Optional.of(MAX_POSITION), 7);
 
-            assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
+        assertThat(PeerCodec.encode(report)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
+        for (Problem problem : all) {
+            var legacy = new PeerMessage.LegacyHealth(report.announcing(0), Collections.nCopies(3, problem), text);
+            assertThat(PeerCodec.encode(legacy)).hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
         }
     }
 
@@ -110,7 +118,7 @@ final class PeerCodecTest {
                 LongStream.range(0, 99).boxed().toList());
         var resends = new ResendOutcome(
                 99, Stream.generate(() -> "x".repeat(60)).limit(99).toList(), appends.absentSessions());
-        var report = new PeerMessage.RecoveryReport(
+        var report = new PeerMessage.LegacyRecovery(
                 1,
                 StatusExamples.recovered(Optional.of("x".repeat(70_000)), Optional.of(appends), Optional.of(resends)));
         int longestWaitingFor = 225;
@@ -122,14 +130,14 @@ final class PeerCodecTest {
     @Test
     void recoveryReportAppendsResentRequestsToMessageOfFirstRelease() throws IOException {
         var resends = new ResendOutcome(5, List.of("exchange in inode 5 by session 3"), List.of(7L));
-        var report = new PeerMessage.RecoveryReport(
+        var report = new PeerMessage.LegacyRecovery(
                 1, StatusExamples.recovered(Optional.empty(), Optional.empty(), Optional.of(resends)));
         byte[] bytes = PeerCodec.encode(report);
 
         assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
         assertThat(bytes)
                 .startsWith(PeerCodec.encode(
-                        new PeerMessage.RecoveryReport(1, StatusExamples.recovered(Optional.empty()))));
+                        new PeerMessage.LegacyRecovery(1, StatusExamples.recovered(Optional.empty()))));
     }
 
     @Test
@@ -341,30 +349,17 @@ final class PeerCodecTest {
         for (int length : List.of(100, 225, 267, 400, 800, 900, 5_000, 70_000)) {
             String text = character.repeat(length);
 
-            assertThat(PeerCodec.encode(new PeerMessage.Heartbeat(-1, status(text, Optional.of(text)))))
+            assertThat(PeerCodec.encode(new PeerMessage.LegacyHeartbeat(heartbeat(), text, text)))
                     .hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
         }
     }
 
     @Test
-    void truncatesOverlongNotReadyReason() throws IOException {
-        var sent = status("\u00e4".repeat(1_000), Optional.empty());
+    void legacyHeartbeatTruncatesReasonAndOmitsOverlongTakeover() throws IOException {
+        var sent = new PeerMessage.LegacyHeartbeat(heartbeat(), "\u00e4".repeat(1_000), "{" + " ".repeat(800));
 
-        var received = (PeerMessage.Heartbeat) PeerCodec.decode(PeerCodec.encode(new PeerMessage.Heartbeat(-1, sent)));
-
-        assertThat(received.status().notReadyReason())
-                .matches("\u00e4{100,200}")
-                .matches(PeerCodec::mayBeTruncated);
-        assertThat(PeerCodec.mayBeTruncated("a".repeat(220))).isFalse();
-    }
-
-    @Test
-    void omitsOverlongTakeoverRecordEntirely() throws IOException {
-        var sent = status("", Optional.of("{" + " ".repeat(800)));
-
-        var received = (PeerMessage.Heartbeat) PeerCodec.decode(PeerCodec.encode(new PeerMessage.Heartbeat(-1, sent)));
-
-        assertThat(received.status().takeover()).isEmpty();
+        assertThat(PeerCodec.decode(PeerCodec.encode(sent)))
+                .isEqualTo(new PeerMessage.LegacyHeartbeat(heartbeat(), "\u00e4".repeat(112), ""));
     }
 
     @Test
@@ -376,23 +371,22 @@ final class PeerCodecTest {
                 .hasSizeLessThanOrEqualTo(DatagramTransport.MAX_PAYLOAD_BYTES);
     }
 
-    private static PeerStatus status(String notReadyReason, Optional<String> takeover) {
-        return new PeerStatus(
+    private static PeerMessage.Heartbeat heartbeat() {
+        var status = new PeerStatus(
                 Role.REBUILDING,
                 -1,
                 MAX_POSITION,
                 -1,
                 true,
                 false,
-                notReadyReason,
                 true,
                 "00:11:22:33:44:55",
                 "version: 3.0.117 format: 01234567",
                 new MasterPorts(65_535, 65_534, 65_533),
                 -1,
                 -1,
-                takeover,
                 -1,
                 "awaiting-adoption");
+        return new PeerMessage.Heartbeat(-1, status);
     }
 }

@@ -13,7 +13,10 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
+import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.AppendOutcome;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
@@ -50,20 +53,22 @@ final class RandomPeerMessages {
         electionMessages().forEach(message -> all.add(new PeerMessage.ElectionMessage(anyLong(), message)));
         all.add(new PeerMessage.ElectionMessage(
                 anyLong(), 1 << 24, electionMessages().getFirst()));
-        all.add(new PeerMessage.HealthReport(
+        List<Problem> problems =
+                Collections.nCopies(3, ProblemId.CONFIG_WARNING.problem("n".repeat(32), "m".repeat(225), ""));
+        var health = new HealthReport(
                 anyLong(),
                 anyLong(),
                 anyLong(),
                 anyLong(),
-                Collections.nCopies(PeerMessage.HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe"),
-                Collections.nCopies(
-                        PeerMessage.HealthReport.MAX_DEGRADATIONS,
-                        ProblemId.CONFIG_WARNING.problem("n".repeat(32), "m".repeat(225), "")),
-                "t".repeat(225),
-                Optional.empty()));
+                Collections.nCopies(HealthReport.MAX_ADDRESSES, "02:00:00:00:00:fe"),
+                Flag.of(problems),
+                Optional.empty(),
+                0);
+        all.add(new PeerMessage.LegacyHealth(health, problems, "t".repeat(225)));
+        all.add(new PeerMessage.LegacyHeartbeat(heartbeat(), text(70), "{" + text(200)));
         all.add(heartbeat());
         all.add(new PeerMessage.NewestKey("53022ff9"));
-        all.add(new PeerMessage.SettingsReport(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
+        all.add(new PeerMessage.LegacySettings(Map.of("SYNCHRONOUS", "on", "LEASE_MILLIS", "500")));
         all.add(new PeerMessage.VoterReport(true, false, 0));
         for (var kind : PeerMessage.Deletions.Kind.values()) {
             var deletion = new Deletion(anyLong() >>> Short.SIZE, anyLong());
@@ -75,8 +80,8 @@ final class RandomPeerMessages {
         }
         all.add(connections());
         all.add(pauseUpdate());
-        all.add(new PeerMessage.RecoveryReport(anyLong(), StatusExamples.registering(anyLong())));
-        all.add(new PeerMessage.RecoveryReport(
+        all.add(new PeerMessage.LegacyRecovery(anyLong(), StatusExamples.registering(anyLong())));
+        all.add(new PeerMessage.LegacyRecovery(
                 anyLong(),
                 StatusExamples.recovered(
                         maybe(() -> "no nft_ct"),
@@ -137,7 +142,7 @@ final class RandomPeerMessages {
         return new Lineage(records);
     }
 
-    private PeerMessage heartbeat() {
+    private PeerMessage.Heartbeat heartbeat() {
         return new PeerMessage.Heartbeat(
                 anyLong(),
                 new PeerStatus(
@@ -147,14 +152,12 @@ final class RandomPeerMessages {
                         anyLong(),
                         random.nextBoolean(),
                         random.nextBoolean(),
-                        text(70),
                         random.nextBoolean(),
                         text(17),
                         text(20),
                         random.nextBoolean() ? MasterPorts.DEFAULT : new MasterPorts(1, 2, 1 + random.nextInt(65_535)),
                         anyLong(),
                         anyLong(),
-                        maybe(() -> "{" + text(200)),
                         anyLong(),
                         "awaiting-adoption"));
     }

@@ -62,6 +62,7 @@ final class StatusTest {
             false,
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
 
     private static Status status(Optional<String> leader) {

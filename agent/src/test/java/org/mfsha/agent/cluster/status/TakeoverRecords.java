@@ -24,6 +24,7 @@ public final class TakeoverRecords {
                 hasAllAcked,
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 }

@@ -1,0 +1,148 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.admin.readiness.ReadinessMonitor;
+import org.mfsha.agent.admin.readiness.SettingsSync;
+import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.PauseTracker;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.VoterTable;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemSource;
+import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.status.TakeoverRecords;
+import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.TestConfig;
+import org.mfsha.core.NodeKind;
+import org.mfsha.core.election.Coordinator;
+
+/** Tests what a witness learns from a leader, over real datagrams and streams. */
+final class ReportsTest {
+    private static final Node LEADER = new Node("m1", Addresses.parse("127.0.0.1"), NodeKind.CANDIDATE);
+    private static final Node WITNESS = new Node("w1", Addresses.parse("127.0.0.2"), NodeKind.WITNESS);
+
+    @AutoClose
+    private Member leader;
+
+    @AutoClose
+    private Member witness;
+
+    private Duration voteWriteTime = Duration.ZERO;
+
+    /** The parts of an agent that exchange reports. They need no mfsmaster. */
+    private final class Member implements AutoCloseable {
+        final Cluster cluster;
+        final ReadinessMonitor readiness;
+        final LocalNode node;
+        final HeartbeatSender sender;
+        final StatusCollector status;
+
+        Member(Node self, int port, Path directory) throws IOException {
+            Config config = new TestConfig(
+                            new ClusterConfig(self, List.of(LEADER, WITNESS), port, ElectionMode.MAJORITY, 1_200))
+                    .set("DATA_PATH", directory)
+                    .build();
+            var pauses = new PauseTracker(Optional::empty);
+            cluster = CandidateFixture.cluster(config, new KnownConnections(), directory);
+            readiness =
+                    new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}, List::of), () -> voteWriteTime);
+            node = new Witness(config, cluster, readiness);
+            sender = new HeartbeatSender(cluster, node, pauses, new VoterTable());
+            status = new StatusCollector(cluster, node, pauses, List::of);
+            readiness.share(cluster.problems()::list);
+        }
+
+        void listen() throws IOException, InterruptedException {
+            node.start((_, _, _) -> {});
+        }
+
+        @Override
+        public void close() throws IOException {
+            readiness.close();
+            node.close();
+            cluster.network().close();
+        }
+    }
+
+    @BeforeEach
+    void start(@TempDir Path first, @TempDir Path second) throws IOException {
+        int port = CandidateFixture.freeUdpPort();
+        leader = new Member(LEADER, port, first);
+        witness = new Member(WITNESS, port, second);
+        leader.cluster.view().set(Views.leading(Coordinator.LeaderStage.SERVING));
+    }
+
+    private void awaitOnWitness(Consumer<Status> assertion) {
+        Await.asserted("the status of the witness", () -> {
+            leader.sender.send();
+            witness.sender.send();
+            Status status = witness.status.collect();
+            assertThat(status.leader()).contains("m1");
+            assertion.accept(status);
+        });
+    }
+
+    @Test
+    void tenLongProblemsOfTheLeaderAppearInFullOnTheWitnessUntilTheyEnd() throws Exception {
+        List<Problem> problems = IntStream.rangeClosed(1, 10)
+                .mapToObj(i -> (i < 10 ? ProblemId.DISK_SPACE_LOW : ProblemId.CHUNKS_ENDANGERED)
+                        .problem("m1", i + " \u20ac".repeat(2_000), "remedy " + i))
+                .toList();
+        ProblemSource source = () -> problems;
+        leader.listen();
+
+        leader.cluster.problems().register(source);
+        awaitOnWitness(status -> assertThat(status.problems()).containsAll(problems));
+
+        leader.cluster.problems().unregister(source);
+        awaitOnWitness(status -> {
+            assertThat(status.problems()).doesNotContainAnyElementsOf(problems);
+            assertThat(status.lacksReportOf("m1")).isFalse();
+        });
+    }
+
+    @Test
+    void withoutTheStreamTheLeaderIsUnknownButItsDegradationCounts() throws Exception {
+        voteWriteTime = Duration.ofSeconds(9);
+        awaitOnWitness(status -> {
+            assertThat(status.lacksReportOf("m1")).isTrue();
+            assertThat(status.nodes().getFirst().degradations()).map(Problem::id).contains(ProblemId.SLOW_DISK);
+        });
+
+        leader.listen();
+
+        awaitOnWitness(status -> {
+            assertThat(status.lacksReportOf("m1")).isFalse();
+            assertThat(status.nodes().getFirst().degradations()).asString().contains("9000 ms");
+        });
+    }
+
+    @Test
+    void witnessRecordsTheTakeoverOfTheLeader() throws Exception {
+        TakeoverRecord takeover = TakeoverRecords.of(1, "m1", Optional.empty(), "first-start", true);
+        leader.cluster.history().add(takeover);
+        leader.listen();
+
+        awaitOnWitness(status -> assertThat(status.lastTakeover()).contains(takeover));
+    }
+}
