@@ -88,7 +88,7 @@ public final class SharedSettings {
         return value(key).isEmpty() ? "unset" : value(key);
     }
 
-    /** Returns the values that a node of this kind uses, shortened so that they fit into a datagram. */
+    /** Returns the values that a node of this kind uses. Long ones are hashed, as release 0.5.0 compares them. */
     public Map<String, String> summary(NodeKind kind) {
         Map<String, String> summary = new TreeMap<>();
         for (Key<?> key : KEYS) {

@@ -42,7 +42,7 @@ public final class Dissolution {
         return dissolvedBy;
     }
 
-    /** Returns why this node must not become the leader, with the remedies. The text fits into a heartbeat. */
+    /** Returns why this node must not become the leader, with the remedies. */
     public Optional<String> blocker() {
         return dissolvedBy.map(node -> REASON + " by `mfsha leave --master` on " + node
                 + ". If it has finished, run `mfsha leave` on all other nodes. Otherwise repeat it, or undo it there"

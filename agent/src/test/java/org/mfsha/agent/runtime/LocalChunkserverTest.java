@@ -8,6 +8,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.status.NodeReport;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -65,5 +67,14 @@ final class LocalChunkserverTest {
             assertThat(LocalChunkserver.awaitDispensable(new CurrentView(view), () -> withLeader("m3")))
                     .isFalse();
         }
+    }
+
+    @Test
+    void isNeededWhileTheReportOfTheLeaderIsMissing() {
+        List<Problem> problems = List.of(NodeReport.missing("m2", "timed out"));
+        Status status = StatusExamples.of("m1", Optional.of("m2"), "", 2, List.of(), problems)
+                .withLastTakeover(withLeader("m2").lastTakeover());
+
+        assertThat(LocalChunkserver.isNeeded(status, START.plusSeconds(20))).isTrue();
     }
 }

@@ -161,7 +161,7 @@ final class ReadinessTest {
     @Test
     void passesOnSharedProblemsAndIsNotDegradedByThem() {
         monitor.share(() -> List.of(
-                ProblemId.HOOK_FAILED.problem(""),
+                ProblemId.AGENT_OUTDATED.problem(""),
                 ProblemId.DISK_FAILED.problem(""),
                 ProblemId.MASTER_BUSY.problem("")));
 

@@ -125,7 +125,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others. */
     public void share(Supplier<List<Problem>> problems) {
         shared = new ProblemSample(List.of(), BootClock.nanos());
-        repeat("share-problems", INTERVAL.multipliedBy(2), () -> {
+        repeat("share-problems", INTERVAL.multipliedBy(4), () -> {
             List<Problem> found = problems.get().stream()
                     .filter(problem -> problem.id().scope() == Scope.SHARED)
                     .toList();

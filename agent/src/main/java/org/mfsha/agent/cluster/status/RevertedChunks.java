@@ -16,7 +16,7 @@ import java.util.Optional;
 public record RevertedChunks(long count, Optional<Long> harmless, List<Long> inodes, Instant lastAt) {
     private static final int MAX_INODES = 5;
 
-    /** Shortens the list, so that it fits into a datagram. */
+    /** Shortens the list, so that the status stays short. */
     public RevertedChunks {
         inodes = inodes.stream().limit(MAX_INODES).toList();
     }

@@ -4,7 +4,7 @@ package org.mfsha.agent.cluster.status;
 public enum Scope {
     /** Each node lists it if that node detects it. */
     LOCAL,
-    /** Only one node can detect it, and passes it to all others in its health report. */
+    /** Only one node can detect it, and passes it to all others in its report. */
     SHARED,
     /**
      * It does not prevent its subject from voting or taking over, but would slow down a takeover or harm clients

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -63,15 +62,6 @@ final class DissolveOperationTest {
     @Test
     void dissolvedNodeCannotCompleteItsOwnEarlierLeave() throws Exception {
         assertThat(new Dissolution(data).lastLeaderEpoch()).isEmpty();
-    }
-
-    /** A heartbeat for release 0.5.0 has room for 225 bytes. */
-    @Test
-    void remediesFitIntoAHeartbeatWithALongNodeName() throws Exception {
-        request("n".repeat(32), true);
-
-        Optional<String> reason = new Dissolution(data).blocker();
-        assertThat(reason.orElseThrow().getBytes(StandardCharsets.UTF_8)).hasSizeLessThanOrEqualTo(225);
     }
 
     @Test

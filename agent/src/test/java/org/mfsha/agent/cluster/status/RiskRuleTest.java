@@ -255,4 +255,21 @@ final class RiskRuleTest {
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(problems);
     }
+
+    @ParameterizedTest
+    @CsvSource({"m1, false", "m2, false", "w1, false", "r1, true"})
+    void clusterIsNotRedundantWhileTheReportOfAVoterIsMissing(String node, boolean expected) {
+        Status status = status("m1", HEALTHY + ", r1 remote", NodeReport.missing(node, "timed out"));
+
+        assertThat(new RiskRule(status, false, false).withRedundancy().redundancy())
+                .map(Redundancy::canLoseHost)
+                .contains(expected);
+    }
+
+    @Test
+    void strictModeIsRiskyWhileTheReportOfTheLeaderIsMissing() {
+        Status status = status("m2", HEALTHY, NodeReport.missing("m1", "timed out"));
+
+        assertThat(new RiskRule(status, false, true).risksOfApplying()).isNotEmpty();
+    }
 }
