@@ -14,10 +14,12 @@
 static const struct control no_control;
 static struct status no_status;
 static struct ring no_ring;
+static struct refusals no_refusals;
 
 const struct control *control = &no_control;
 struct status *status = &no_status;
 struct ring *ring = &no_ring;
+struct refusals *refusals = &no_refusals;
 
 static int channel = -1;
 
@@ -110,6 +112,7 @@ void agent_disconnect(void) {
     control = &no_control;
     status = &no_status;
     ring = &no_ring;
+    refusals = &no_refusals;
 }
 
 /* Fills in the descriptors that the main loop must also wait for, and returns their number. */
@@ -133,6 +136,7 @@ static void map_pages(int control_fd, int status_fd) {
     control = control_page;
     status = &status_page->status;
     ring = &status_page->ring;
+    refusals = &status_page->refusals;
     STORE(status->end, no_status.end);
 }
 

@@ -76,6 +76,9 @@ static void on_registration_reply(struct client *client, struct reply reply) {
     client->phase = UNREGISTERED;
     if (code == RECONNECT && reply.length > 0 && reply.payload[reply.length - 1] == STATUS_OK) {
         client->has_session = true;
+    } else if (code == RECONNECT) {
+        uint64_t *slot = &refusals->slots[client->session % REFUSAL_SLOTS];
+        STORE(*slot, (uint64_t) client->session << 32 | (uint32_t) (*slot + 1));
     } else if ((code == NEW_SESSION || code == NEW_META_SESSION) && reply.length >= NEW_SESSION_REPLY_BYTES) {
         client->session = (uint32_t) decode(reply.payload + 4, 4);
         client->session_flags = reply.payload[SESSION_FLAGS_OFFSET];

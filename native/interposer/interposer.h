@@ -253,6 +253,7 @@ struct clearance {
 extern const struct control *control;
 extern struct status *status;
 extern struct ring *ring;
+extern struct refusals *refusals;
 
 /* The number of descriptors that agent_list_descriptors may add. */
 #define AGENT_DESCRIPTORS (1 + MAX_STANDBYS)

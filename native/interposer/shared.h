@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_5"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_6"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -91,9 +91,20 @@ struct ring {
     struct reply_record records[RING_RECORDS];
 };
 
+#define REFUSAL_SLOTS 16384
+
+/*
+ * Counts the reconnections that mfsmaster has refused, for the operator. A session uses the slot at the remainder of
+ * its ID, which has that ID in the upper half and a counter in the lower one. Written by the interposer.
+ */
+struct refusals {
+    uint64_t slots[REFUSAL_SLOTS];
+};
+
 struct status_page {
     struct status status;
     struct ring ring;
+    struct refusals refusals;
 };
 
 /* The kinds of messages from the agent, by the descriptors that they carry. Any other message only wakes mfsmaster. */

@@ -225,6 +225,13 @@ int control_has_lost_reports(const struct link *link) {
     return LOAD(link->status->lost_reports) != 0;
 }
 
+/* Returns a counter that grows with each refused reconnection of a session, or 0 if none is known. */
+int64_t control_refusals(const struct link *link, int64_t session) {
+    const struct refusals *source = &((const struct status_page *) link->status)->refusals;
+    const uint64_t slot = LOAD(source->slots[(uint64_t) session % REFUSAL_SLOTS]);
+    return slot >> 32 == (uint64_t) session ? (uint32_t) slot : 0;
+}
+
 int64_t control_records_size(void) {
     return RING_RECORDS * sizeof(struct reply_record);
 }

@@ -307,6 +307,13 @@ static void client_cannot_claim_a_session_that_mfsmaster_has_not_granted(void) {
     check_opaque();
 }
 
+static void only_refused_reconnections_are_counted_for_their_session(void) {
+    CHECK(control_refusals(&agent, 7) == 0);
+    register_peer(register_peer(accept_peer(CLIENT), RECONNECTION, "1:1"), RECONNECTION, "1:1");
+    register_peer(accept_peer(CLIENT), RECONNECTION, "0:1");
+    CHECK(control_refusals(&agent, 7) == 2 && control_refusals(&agent, 7 + REFUSAL_SLOTS) == 0);
+}
+
 static void registration_with_a_password_is_followed(void) {
     reconnect();
     register_peer(register_peer(mount, "0:60 1:1", "0:28"), "0:60 2:1 " CLIENT_VERSION " 0:24", "9 0:49");
@@ -599,6 +606,7 @@ int main(void) {
     RUN(overlapping_requests_of_a_thread_make_only_that_client_wait);
     RUN(repeated_read_of_a_chunk_is_tolerated);
     RUN(client_cannot_claim_a_session_that_mfsmaster_has_not_granted);
+    RUN(only_refused_reconnections_are_counted_for_their_session);
     RUN(registration_with_a_password_is_followed);
     RUN(only_requests_beyond_the_table_of_threads_wait_for_all_entries);
     RUN(open_is_early_only_near_a_released_open_of_its_session);

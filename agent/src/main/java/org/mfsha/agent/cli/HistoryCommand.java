@@ -4,7 +4,6 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.RecordJson;
@@ -65,9 +64,7 @@ final class HistoryCommand extends AgentCommand {
         if (takeovers.isEmpty()) {
             out.println("No takeovers recorded.");
         }
-        String text = takeovers.stream()
-                .map(takeover -> verbose ? StatusText.render(takeover) : StatusText.renderBriefly(takeover))
-                .collect(Collectors.joining());
+        String text = StatusText.renderHistory(takeovers, verbose);
         out.print(FileNames.addTo(text, agent.configFile()));
         List<Verification> verifications = agent.request(Api.VERIFICATIONS, Api.EMPTY, TIMEOUT);
         if (!verifications.isEmpty()) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Show the leader, the state of every node and any problems that need attention, as "
+            "Show the leader, the file system, every node and any problems that need attention, as "
                             + "seen from this node. The exit status is 5 if the cluster has no leader.",
                     "",
             "Columns: Ready shows whether the node is a hot standby that can take over "
@@ -64,10 +64,12 @@ final class StatusCommand extends AgentCommand {
             polling.pause("waiting for a leader");
         }
         Status status = status();
-        out.print(
-                json
-                        ? RecordJson.pretty(status) + "\n"
-                        : FileNames.addTo(StatusText.render(status, style), agent.configFile()));
+        if (json) {
+            out.println(RecordJson.pretty(status));
+        } else {
+            String text = FileNames.addTo(StatusText.render(status, style), agent.configFile());
+            out.print(terminal.isPresent() ? LineWrapper.wrap(text) : text); // In a pipe, grep must find whole messages.
+        }
         out.flush();
         return wait || status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
     }
@@ -98,7 +100,7 @@ final class StatusCommand extends AgentCommand {
         var watched = new WatchedStatus(
                 this::status, () -> LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS), style);
         Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", view::stop));
-        view.run(watched::render);
+        view.run(() -> LineWrapper.wrap(watched.render()));
         return ExitStatus.OK;
     }
 }

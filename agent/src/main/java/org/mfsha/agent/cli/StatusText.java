@@ -7,16 +7,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.AppendOutcome;
+import org.mfsha.agent.cluster.status.FileSystemStatus;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.cluster.status.RevertedChunks;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.cluster.status.TakeoverNotes;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.core.replica.Eligibility.Reason;
 
@@ -45,8 +47,19 @@ public final class StatusText {
         return String.join("\n", takeoverLines(takeover)) + "\n";
     }
 
+    /** Formats a node's takeovers, oldest first, and explains the epochs that have none. */
+    public static String renderHistory(List<TakeoverRecord> takeovers, boolean verbose) {
+        List<TakeoverNotes> notes = TakeoverNotes.of(takeovers);
+        var text = new StringBuilder();
+        for (int i = 0; i < takeovers.size(); i++) {
+            notes.get(i).gap().ifPresent(gap -> text.append(gap).append('\n'));
+            text.append(verbose ? render(takeovers.get(i)) : renderBriefly(takeovers.get(i)));
+        }
+        return text.toString();
+    }
+
     /** Formats a takeover as one line, followed by its warnings and lost changes. */
-    static String renderBriefly(TakeoverRecord takeover) {
+    private static String renderBriefly(TakeoverRecord takeover) {
         List<String> lines = new ArrayList<>(List.of(summary(takeover)));
         addWarnings(takeover, lines);
         addLostChanges(takeover, lines);
@@ -75,27 +88,40 @@ public final class StatusText {
         }
         status.pause().ifPresent(pause -> lines.add("Paused:     " + style.warning(pause.format())));
         status.recovery().ifPresent(recovery -> lines.addAll(recoveryLines(recovery)));
+        if (status.leader().isPresent()) {
+            lines.add("");
+            lines.addAll(new FileSystemText(style).lines(status.fileSystem().orElse(FileSystemStatus.UNKNOWN)));
+        }
         lines.add("");
         lines.addAll(nodeTable(status));
-        status.lastTakeover().ifPresent(takeover -> {
-            lines.add("");
-            lines.add("Last takeover: " + summary(takeover));
-            takeover.warning().ifPresent(line -> lines.add("  " + style.warning(line)));
-            takeover.appends()
-                    .or(() -> status.recovery().flatMap(RecoveryStatus::appends))
-                    .ifPresent(appends -> appends.warnings().stream()
-                            .filter(line -> status.problems().stream()
-                                    .noneMatch(each -> each.summary().endsWith(line)))
-                            .forEach(line -> lines.add("  " + style.warning(line))));
-        });
+        status.lastTakeover().ifPresent(takeover -> lines.addAll(lastTakeoverLines(status, takeover)));
         if (!status.problems().isEmpty()) {
             lines.add("");
             lines.add(style.title("Problems:"));
             for (Problem problem : status.problems()) {
                 String mark = problem.id().severity() == Severity.CRITICAL ? style.error("CRITICAL") + " " : "";
-                lines.add("  - " + mark + "[" + problem.id().label() + "] " + problem.message());
+                lines.add("  - " + mark + "[" + problem.id().label() + "] " + problem.headline());
+                problem.detail().lines().forEach(line -> lines.add("    " + line));
+                if (!problem.remedy().isEmpty()) {
+                    lines.add("    -> " + problem.remedy());
+                }
             }
         }
+        return lines;
+    }
+
+    private List<String> lastTakeoverLines(Status status, TakeoverRecord takeover) {
+        List<String> warnings = new ArrayList<>(takeover.warning().stream().toList());
+        Optional<AppendOutcome> appends = status.recovery().flatMap(RecoveryStatus::appends).or(takeover::appends);
+        if (status.problems().stream().noneMatch(problem -> problem.id() == ProblemId.APPENDS_AT_RISK)) {
+            appends.flatMap(AppendOutcome::fileWarning).ifPresent(warnings::add);
+        }
+        // When the absent mounts have been replaced or have expired, only the history names them.
+        if (status.fileSystem().flatMap(FileSystemStatus::mounts).filter(mounts -> mounts.unavailable().isEmpty()).isEmpty()) {
+            appends.flatMap(AppendOutcome::absenceWarning).ifPresent(warnings::add);
+        }
+        List<String> lines = new ArrayList<>(List.of("", "Last takeover: " + header(takeover), "  " + result(takeover)));
+        warnings.forEach(line -> lines.add("  " + style.warning(line)));
         return lines;
     }
 
@@ -247,43 +273,20 @@ public final class StatusText {
     }
 
     private static String summary(TakeoverRecord takeover) {
+        return header(takeover) + "; " + result(takeover);
+    }
+
+    private static String result(TakeoverRecord takeover) {
         String served = takeover.listeningAt().isPresent()
                 ? String.format(Locale.ROOT, "serving after %.1f ms", totalMillis(takeover))
                 : "mfsmaster did not start listening";
-        return header(takeover) + "; " + served + "; " + lossSummary(takeover);
-    }
-
-    private static String lossSummary(TakeoverRecord takeover) {
-        if (takeover.reason().equals(TakeoverRecord.ROLLBACK)) {
-            return "all changes after the restored version were UNDONE";
-        }
-        long count = takeover.lostCount();
-        if (takeover.hasAllAcked()
-                && (takeover.warning().isPresent()
-                        || takeover.reverted()
-                                .filter(RevertedChunks::mayLackWrites)
-                                .isPresent())) {
-            return "data may be at RISK";
-        }
-        if (takeover.hasAllAcked()) {
-            boolean appendsPreserved =
-                    takeover.appends().filter(AppendOutcome::preserved).isPresent();
-            return (appendsPreserved
-                            ? "no acknowledged change was lost"
-                            : "the metadata is complete, but appends are unverified")
-                    + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
-        }
-        if (count > 0) {
-            return (takeover.reason().equals(TakeoverRecord.COLD_START) ? "at least " : "") + count
-                    + " changes were LOST";
-        }
-        return takeover.mayHaveUnknownLoss() ? "the last changes may be LOST" : "completeness is unknown";
+        return served + "; " + TakeoverNotes.of(takeover).verdict();
     }
 
     private static String header(TakeoverRecord takeover) {
         return "epoch " + takeover.epoch() + ", " + takeover.leader()
                 + takeover.previousLeader().map(from -> " from " + from).orElse("") + ", " + takeover.reason()
-                + (takeover.reason().equals("lease-lost") ? " (the leader was down or cut off), " : ", ")
+                + (takeover.reason().equals("lease-lost") ? " (down or cut off), " : ", ")
                 + takeover.startedAt();
     }
 
@@ -314,21 +317,13 @@ public final class StatusText {
                     + ", resolved creates: " + recovery.resolvedCreates());
         });
         addWarnings(takeover, lines);
-        lines.add("  " + lossSummary(takeover) + (takeover.lost().isEmpty() ? "" : ":"));
+        lines.add("  " + TakeoverNotes.of(takeover).verdict() + (takeover.lost().isEmpty() ? "" : ":"));
         addLostChanges(takeover, lines);
         return lines;
     }
 
     private static void addWarnings(TakeoverRecord takeover, List<String> lines) {
-        takeover.recovery().ifPresent(recovery -> {
-            recovery.proxyFailure().ifPresent(reason -> lines.add("  proxy failed: " + reason));
-            recovery.appends().ifPresent(appends -> appends.warnings().forEach(line -> lines.add("  " + line)));
-            recovery.resends().ifPresent(resends -> resends.warnings().forEach(line -> lines.add("  " + line)));
-        });
-        takeover.warning().ifPresent(line -> lines.add("  " + line));
-        takeover.reverted()
-                .filter(RevertedChunks::mayLackWrites)
-                .ifPresent(chunks -> lines.add("  " + chunks.warning(takeover.leader())));
+        TakeoverNotes.of(takeover).warnings().forEach(line -> lines.add("  " + line));
     }
 
     private static void addLostChanges(TakeoverRecord takeover, List<String> lines) {

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -51,9 +53,13 @@ public final class KnownChunkservers {
     @GuardedBy("this")
     private final Map<InetSocketAddress, Long> missedAt = new HashMap<>();
 
-    /** The number of chunks that were missing when all chunkservers were last seen with their disks. */
+    /** The number of chunks that were missing when all chunkservers with data were last seen with their disks. */
     @GuardedBy("this")
-    private long lostChunks;
+    private OptionalLong lostChunks = OptionalLong.empty();
+
+    /** The endpoints of the unusable chunkservers on which no chunk depends any more, such as retired ones. */
+    @GuardedBy("this")
+    private Set<String> dispensable = Set.of();
 
     /** Reads the settings about chunkservers from an mfsmaster.cfg. */
     public void configure(Path masterCfg) throws IOException {
@@ -98,14 +104,32 @@ public final class KnownChunkservers {
      * @param chunks must have been read after the list
      */
     public synchronized void recordCounts(ChunkserverList list, ChunkProgress chunks) {
-        if (list.unusable().isEmpty() && !chunks.registering() && !chunks.disconnecting()) {
-            lostChunks = chunks.missingChunks();
+        Set<String> unusable = unusableEndpoints(list);
+        dispensable = dispensable.stream().filter(unusable::contains).collect(Collectors.toSet());
+        // A connected chunkserver can report the loss of its disk before that of the chunks.
+        boolean lacksNothing = list.unusable().stream().noneMatch(ChunkserverList.Chunkserver::connected)
+ && chunks.endangeredChunks() == 0 && chunks.missingChunks() <= lostChunks.orElse(0);
+        if (!chunks.registering() && !chunks.disconnecting() && (lacksNothing || dispensable.equals(unusable))) {
+            lostChunks = OptionalLong.of(chunks.missingChunks());
+            dispensable = unusable;
         }
     }
 
-    /** Returns how many chunks have become missing since all chunkservers were last present; 0 if they are now. */
+    private static Set<String> unusableEndpoints(ChunkserverList list) {
+        return list.unusable().stream().map(ChunkserverList.Chunkserver::endpoint).collect(Collectors.toSet());
+    }
+
+    /** Returns how many chunks have become missing since all chunkservers with data were last present. */
     public synchronized long chunksOnAbsentServers(ChunkserverList list, ChunkProgress chunks) {
-        return list.unusable().isEmpty() ? 0 : Math.max(0, chunks.missingChunks() - lostChunks);
+        return dispensable.containsAll(unusableEndpoints(list)) ? 0 : Math.max(0, chunks.missingChunks() - lostChunks.orElse(0));
+    }
+
+    /**
+     * Returns false if a chunkserver has been absent, and chunks have been lacking, since this agent started.
+     * {@link #chunksOnAbsentServers} then includes the chunks that were lost long ago.
+     */
+    public synchronized boolean hasCountedLostChunks() {
+        return lostChunks.isPresent();
     }
 
     /** Returns the endpoints that have been disconnected for so long that no write in progress can use them. */

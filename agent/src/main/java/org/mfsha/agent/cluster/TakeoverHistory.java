@@ -83,8 +83,10 @@ public final class TakeoverHistory {
         boolean useUpdate = known.phases().isEmpty() || (update.hasAllAcked() && !known.hasAllAcked());
         TakeoverRecord base = useUpdate ? update : known;
         List<String> lost = known.lost().size() >= update.lost().size() ? known.lost() : update.lost();
-        Optional<RecoveryRecord> recovery = known.recovery()
+        // The outcome of a completed recovery still changes when a mount returns late.
+        Optional<RecoveryRecord> recovery = update.recovery()
                 .filter(RecoveryRecord::completed)
+                .or(() -> known.recovery().filter(RecoveryRecord::completed))
                 .or(update::recovery)
                 .or(known::recovery);
         Optional<RevertedChunks> reverted = Stream.concat(known.reverted().stream(), update.reverted().stream())

@@ -121,7 +121,7 @@ public final class ReplicaReport {
         return lifecycle
                 .state()
                 .ifServing()
-                .map(activeMaster -> new Serving(activeMaster.takeoverEpoch(), activeMaster.recovery()));
+                .map(activeMaster -> new Serving(activeMaster.takeoverEpoch(), activeMaster.recovery(), Optional.of(activeMaster.fileSystem())));
     }
 
     /** Returns the address and mount point of each client session in this node's standby. */

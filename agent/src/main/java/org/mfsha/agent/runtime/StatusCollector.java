@@ -124,7 +124,8 @@ final class StatusCollector {
                 pause,
                 synchronous,
                 leader.flatMap(this::recovery),
-                Optional.empty());
+                Optional.empty(),
+                leader.flatMap(this::serving).flatMap(Serving::fileSystem));
         return ruleFor(status).withRedundancy();
     }
 

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.status.FileSystemStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ProblemSource;
@@ -87,7 +88,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final RetryUntilDone retries;
     private final Leadership leadership;
     private final ChunkTasks chunks;
-    private final AbsentPeers absentPeers;
+    private final MountMonitor mounts;
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
     private final SyncReplication sync;
@@ -161,10 +162,7 @@ public final class ActiveMaster implements AutoCloseable {
                 cluster, virtualIp, context.connections(), recovery, health, retries, this::epoch);
         this.announcements = new LateAnnouncements(virtualIp::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp, cluster.history());
-        this.absentPeers = AbsentPeers.of(
-                recovery.formerPeers(),
-                virtualIp,
-                context.settings().master().ports().chunkservers());
+        this.mounts = new MountMonitor(virtualIp, master().interposer(), recovery.formerPeers(), chunks.hostNames());
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,
@@ -213,7 +211,8 @@ public final class ActiveMaster implements AutoCloseable {
                 new Entry("poll-deletions", Kind.OPTIONAL, chunks.verifier()),
                 new Entry("chunk-monitor", Kind.VIRTUAL, chunks.monitor()),
                 new Entry("unverified-chunks", Kind.VIRTUAL, chunks.unverified()),
-                new Entry("absent-peers", Kind.VIRTUAL, absentPeers),
+                new Entry("mount-monitor", Kind.VIRTUAL, mounts),
+                new Entry("host-names", Kind.BACKGROUND, chunks.hostNames()),
                 new Entry("announce-again", Kind.VIRTUAL, announcements),
                 new Entry("changelog-tailer", Kind.ESSENTIAL, tailer),
                 new Entry("disk-reserve", Kind.OPTIONAL, reserve),
@@ -231,7 +230,7 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     private boolean awaitsPeers() {
-        return absentPeers.awaitsPeers() || !absentMounts().mounts().isEmpty();
+        return mounts.awaitsPeers() || !absentMounts().mounts().isEmpty();
     }
 
     /** See {@link Recovery#absentMounts}. */
@@ -394,7 +393,14 @@ effect,
 
     /** Returns the progress or the result of the recovery after this node's takeover. */
     public RecoveryStatus recovery() {
-        return recovery.status();
+        return recovery.status(mounts::nameOf);
+    }
+
+    /** Returns the latest description of the file system. Does not block. */
+    public FileSystemStatus fileSystem() {
+        Optional<ChunkHealth.Report> report = chunks.monitor().report();
+        return new FileSystemStatus(
+                report.map(ChunkHealth.Report::chunkservers), mounts.mounts(), report.map(ChunkHealth.Report::chunks));
     }
 
     /** Applies a synchronous replication mode. The operator can change the mode while this node is serving. */

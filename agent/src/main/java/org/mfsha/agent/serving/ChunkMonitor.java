@@ -5,10 +5,11 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
@@ -16,17 +17,19 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.PlaceholderPolicy;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.ProtocolException;
+import org.mfsha.moosefs.wire.StorageClasses;
 
 /**
  * Polls mfsmaster for its chunkservers and its counts of copies, from the takeover until this node stops serving.
- * Passes each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and reports
- * missing and endangered chunks. Thread-safe.
+ * Passes each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and lets
+ * {@link ChunkHealth} describe the sample. Thread-safe.
  */
 final class ChunkMonitor implements LeaderTask {
     /** The time that mfsmaster has for each reply. */
@@ -34,7 +37,9 @@ final class ChunkMonitor implements LeaderTask {
 
     private static final Logger LOG = System.getLogger(ChunkMonitor.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final int MAX_NAMED = 2;
+
+    /** For this long, the storage classes are not requested again, unless chunks are endangered. */
+    private static final long MAX_CLASSES_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final VirtualIp virtualIp;
     private final KnownChunkservers known;
@@ -49,6 +54,16 @@ final class ChunkMonitor implements LeaderTask {
     @GuardedBy("this")
     private boolean jobsEnabled;
 
+    @GuardedBy("this")
+    private final ChunkHealth health;
+
+    @GuardedBy("this")
+    private Optional<StorageClasses> classes = Optional.empty();
+
+    @GuardedBy("this")
+    private long classesReadAt;
+
+    private volatile Optional<ChunkHealth.Report> report = Optional.empty();
     private volatile List<Problem> problems = List.of();
 
     /**
@@ -61,12 +76,14 @@ final class ChunkMonitor implements LeaderTask {
             Placeholders placeholders,
             BooleanSupplier olderCandidate,
             UnverifiedChunks unverified,
+            ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
         this.virtualIp = virtualIp;
         this.known = known;
         this.placeholders = placeholders;
         this.olderCandidate = olderCandidate;
         this.unverified = unverified;
+        this.health = health;
         this.enableJobs = enableJobs;
     }
 
@@ -101,10 +118,12 @@ final class ChunkMonitor implements LeaderTask {
         try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
             examine(master, found);
         } catch (ProtocolException e) {
+            report = Optional.empty();
             found.add(unprotected("could not decode mfsmaster's counts of chunk copies: " + e.getMessage()));
         } catch (IOException e) {
             // The health check reports an mfsmaster that does not reply.
             LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about its chunks: " + e.getMessage());
+            report = Optional.empty();
             return;
         }
         // Also without placeholders, because a site without repairs would be worse off than with plain MooseFS.
@@ -141,63 +160,62 @@ final class ChunkMonitor implements LeaderTask {
         }
         if (registered) {
             known.recordCounts(list, chunks);
-            long waiting = known.chunksOnAbsentServers(list, chunks);
-            endangered(list, chunks, waiting).ifPresent(found::add);
-            waiting(list, waiting).ifPresent(found::add);
+            var state = new ChunkHealth.Sample(
+                    list,
+                    chunks,
+                    readClasses(master, list, chunks),
+                    known.chunksOnAbsentServers(list, chunks),
+                    known.hasCountedLostChunks(),
+                    known.keepsCopiesApart());
+            ChunkHealth.Report latest = health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
+            report = Optional.of(latest);
+            found.addAll(latest.problems());
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
         }
     }
 
+    @GuardedBy("this")
+    private Optional<StorageClasses> readClasses(MasterProbe master, ChunkserverList list, ChunkProgress chunks) {
+        long now = BootClock.nanos();
+        if (!ChunkHealth.needsClasses(list, chunks, known.keepsCopiesApart())) {
+            classes = Optional.empty();
+        } else if (classes.isEmpty() || chunks.endangeredChunks() > 0 || now - classesReadAt > MAX_CLASSES_AGE_NANOS) {
+            classesReadAt = now;
+            try {
+                classes = master.storageClasses();
+            } catch (IOException e) {
+                // This must not delay the chunk jobs. Without the classes, the report assumes the worst.
+                LOG.log(Level.DEBUG, () -> "could not ask mfsmaster for its storage classes: " + e.getMessage());
+                classes = Optional.empty();
+            }
+        }
+        return classes;
+    }
+
     private static Problem interference(PlaceholderPolicy.Interference kind) {
-        return ProblemId.PLACEHOLDERS_INTERFERE.problem(
-                switch (kind) {
-                    case MARKED_DISK ->
-                        "MooseFS may not empty a marked disk until all chunkservers are connected and all"
-                                + " chunks have their copies: start any absent chunkserver,"
-                                + " or remove it from MooseFS's list";
-                    case UNREACHABLE_GOAL ->
-                        "a goal exceeds the number of chunkservers, which can stop repairs and delay"
-                                + " shared writes: start any absent chunkserver, or lower that goal";
-                });
+        return switch (kind) {
+            case MARKED_DISK -> ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                    Problem.CLUSTER,
+                    "MooseFS may not empty a marked disk until all chunkservers are connected and all"
+                            + " chunks have their copies",
+                    "start any absent chunkserver, or remove it from MooseFS's list");
+            case UNREACHABLE_GOAL -> ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                    Problem.CLUSTER,
+                    "a goal exceeds the number of chunkservers, which can stop repairs and delay shared writes",
+                    "start any absent chunkserver, or lower that goal");
+        };
     }
 
     private static Problem unprotected(String cause) {
-        return ProblemId.PLACEHOLDERS_MISSING.problem(
-                "mfsmaster may accept outdated copies while a chunkserver is absent, because the agent " + cause);
+        return ProblemId.PLACEHOLDERS_MISSING.local(
+                "mfsmaster may accept outdated copies while a chunkserver is absent",
+                "the agent " + cause,
+                "let the firewall accept all traffic on the loopback interface; until then, stop no chunkserver");
     }
 
-    private Optional<Problem> endangered(ChunkserverList list, ChunkProgress chunks, long waiting) {
-        List<String> addresses = list.servers().stream()
-                .filter(ChunkserverList.Chunkserver::connected)
-                .map(ChunkserverList.Chunkserver::address)
-                .toList();
-        int hosts = Set.copyOf(addresses).size();
-        if (hosts > 1 && hosts < addresses.size() && !known.keepsCopiesApart()) {
-            return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem("a host with several chunkservers can have all"
-                    + " copies of a chunk: set CHUNKS_UNIQUE_MODE = 1 in mfsmaster.cfg, and run `mfsha apply`"));
-        }
-        long count = chunks.endangeredChunks() + (chunks.highestMissingGoal() > 1 ? waiting : 0);
-        // A site with a single chunkserver has chosen to keep one copy, whatever its goals are.
-        if (count == 0 || list.servers().size() < 2) {
-            return Optional.empty();
-        }
-        return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem(count
-                + " chunks have at most one current copy: start any absent chunkserver, and stop no other one until"
-                + " MooseFS has replicated them"));
-    }
-
-    private static Optional<Problem> waiting(ChunkserverList list, long count) {
-        List<String> hosts = list.unusable().stream()
-                .map(ChunkserverList.Chunkserver::address)
-                .distinct()
-                .toList();
-        if (count == 0) {
-            return Optional.empty();
-        }
-        String named = hosts.size() > MAX_NAMED ? hosts.size() + " hosts" : String.join(" and ", hosts);
-        return Optional.of(ProblemId.CHUNKS_MISSING.problem(count
-                + " chunks wait for the chunkservers on " + named + ": restore them and their disks."
-                + " If that is impossible, accept the loss with mfsfilerepair"));
+    /** Returns the description of the chunks; empty during the registration, and if the latest poll has failed. */
+    Optional<ChunkHealth.Report> report() {
+        return report;
     }
 
     /** Returns the problems that the latest poll has found. */

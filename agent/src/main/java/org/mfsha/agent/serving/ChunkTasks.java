@@ -16,7 +16,7 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */
 record ChunkTasks(
-        Placeholders placeholders, ChunkMonitor monitor, DeletionVerifier verifier, UnverifiedChunks unverified)
+        Placeholders placeholders, ChunkMonitor monitor, DeletionVerifier verifier, UnverifiedChunks unverified, HostNames hostNames)
         implements Recovery.ChunkJobs {
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
     static ChunkTasks of(
@@ -36,6 +36,7 @@ record ChunkTasks(
         var chunkserverPort = new InetSocketAddress(
                 virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
+        HostNames hostNames = HostNames.using(cluster.members());
         var monitor = new ChunkMonitor(
                 virtualIp,
                 cluster.chunkservers(),
@@ -44,11 +45,12 @@ record ChunkTasks(
                         .voters()
                         .hasOlderCandidate(cluster.members().cluster()),
                 unverified,
+                new ChunkHealth(hostNames::of),
                 () -> {
                     launcher.allowReplication(promoted.replica().directory());
                     promoted.master().reload();
                 });
-        return new ChunkTasks(placeholders, monitor, verifier, unverified);
+        return new ChunkTasks(placeholders, monitor, verifier, unverified, hostNames);
     }
 
     @Override

@@ -28,7 +28,7 @@ final class KnownChunkserversTest {
 
     private long countWaiting(boolean connected, long missing, boolean registering) {
         var list = new ChunkserverList(List.of(server(connected)));
-        var chunks = new ChunkProgress(0, 0, 0, missing, registering, false, 2, 2, 1);
+        var chunks = new ChunkProgress(0, 0, 0, missing, registering, false, 2, 2, 1, 0, 0);
         known.recordCounts(list, chunks);
         return known.chunksOnAbsentServers(list, chunks);
     }
@@ -37,6 +37,7 @@ final class KnownChunkserversTest {
     void chunkThatWasMissingBeforeDoesNotWaitForAnAbsentChunkserver() {
         assertThat(countWaiting(true, 1, false)).isZero();
         assertThat(countWaiting(false, 1, false)).isZero();
+        assertThat(countWaiting(true, 1, false)).isZero();
         assertThat(countWaiting(false, 61, false)).isEqualTo(60);
 
         assertThat(countWaiting(true, 61, true)).isZero();
@@ -66,5 +67,17 @@ final class KnownChunkserversTest {
         list(true, 10, 83);
         list(false, 10, 84);
         assertThat(known.longAbsent(90 * SECOND)).isEmpty();
+    }
+
+    @Test
+    void chunkThatIsLostAfterAChunkserverWasRetiredDoesNotWaitForIt() {
+        assertThat(countWaiting(false, 0, false)).isZero();
+        assertThat(countWaiting(false, 1, false)).isZero();
+    }
+
+    @Test
+    void agentThatStartsDuringAnAbsenceCannotTellLostChunksFromWaitingOnes() {
+        assertThat(countWaiting(false, 1, false)).isOne();
+        assertThat(known.hasCountedLostChunks()).isFalse();
     }
 }

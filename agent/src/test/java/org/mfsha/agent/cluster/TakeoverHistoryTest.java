@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryRecord;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -295,5 +296,17 @@ final class TakeoverHistoryTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
+    }
+
+    @Test
+    void mountThatReturnsAfterTheRecoveryIsRemovedFromItsRecord() throws IOException {
+        history.add(record(5, PHASES, List.of()));
+        for (List<Long> absent : List.of(List.of(3L), List.<Long>of())) {
+            var appends = new AppendOutcome(false, 0, List.of(), absent);
+            report(5, StatusExamples.recovered(Optional.empty(), Optional.of(appends)));
+            open();
+
+            assertThat(recovery(5).orElseThrow().appends()).contains(appends);
+        }
     }
 }

@@ -3,12 +3,15 @@ package org.mfsha.agent.serving;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.Inet4Address;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.serving.AbsentPeers.Peer;
 
@@ -23,8 +26,12 @@ final class AbsentPeersTest {
     private AbsentPeers expecting(List<Peer> expected) {
         return new AbsentPeers(
                 expected,
-                () -> connected,
-                address -> AbsentPeers.mayChange(address, Inet4Address.ofLiteral("10.0.0.100"), NEW_LEADER));
+                address -> AbsentPeers.mayChange(address, Inet4Address.ofLiteral("10.0.0.100"), NEW_LEADER),
+                address -> address);
+    }
+
+    private Optional<Problem> update(AbsentPeers peers) {
+        return peers.update(connected, Duration.ofMinutes(1));
     }
 
     private static List<Peer> clients(String addresses) {
@@ -37,17 +44,25 @@ final class AbsentPeersTest {
     void reportsPeersUntilEachHasReconnectedOnce() {
         var client = new Peer("client", "10.0.0.1");
         var chunkserver = new Peer("chunkserver", "10.0.0.2");
-        connected.add(client);
+        connected.add(chunkserver);
         AbsentPeers peers = expecting(List.of(client, chunkserver));
 
-        assertThat(peers.poll(true)).isTrue();
-        assertThat(peers.problem().orElseThrow())
-                .contains("chunkserver 10.0.0.2")
-                .doesNotContain("10.0.0.1");
+        assertThat(peers.update(connected, Duration.ZERO)).isEmpty();
+        assertThat(update(peers)).map(Problem::subject).contains("10.0.0.1");
 
-        connected.set(0, chunkserver);
-        assertThat(peers.poll(true)).isFalse();
-        assertThat(peers.problem()).isEmpty();
+        connected.set(0, client);
+        assertThat(update(peers)).isEmpty();
+        assertThat(peers.awaitsPeers()).isFalse();
+    }
+
+    @Test
+    void awaitsAChunkserverForAnHourWithoutReportingIt() {
+        AbsentPeers peers = expecting(List.of(new Peer("chunkserver", "10.0.0.2")));
+
+        assertThat(update(peers)).isEmpty();
+        assertThat(peers.awaitsPeers()).isTrue();
+        assertThat(peers.update(connected, Duration.ofHours(1))).isEmpty();
+        assertThat(peers.awaitsPeers()).isFalse();
     }
 
     @ParameterizedTest
@@ -60,7 +75,7 @@ final class AbsentPeersTest {
     void recognizesContainersOnCandidatesAtTheirNewAddresses(String before, String after) {
         connected.addAll(clients(after));
 
-        assertThat(expecting(clients(before)).poll(true)).isFalse();
+        assertThat(update(expecting(clients(before)))).isEmpty();
     }
 
     @ParameterizedTest
@@ -70,7 +85,6 @@ final class AbsentPeersTest {
         connected.add(new Peer("chunkserver", "10.0.0.9"));
         AbsentPeers peers = expecting(clients(before));
 
-        assertThat(peers.poll(true)).isTrue();
-        assertThat(peers.problem().orElseThrow()).contains(": client " + absent + ";");
+        assertThat(update(peers)).map(Problem::subject).contains(absent);
     }
 }

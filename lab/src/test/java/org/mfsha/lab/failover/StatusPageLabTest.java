@@ -75,8 +75,8 @@ class StatusPageLabTest extends SharedClusterTests {
 
         cluster.lab().powerOff("w1");
 
-        awaitText("#risk", "Cannot lose a host");
-        assertThat(browser.text("#subline")).contains("no-spare-vote").doesNotContain("takes over");
+        awaitText("#risk", "w1 is unreachable");
+        assertThat(browser.text("#subline")).contains("no spare vote").doesNotContain("takes over");
     }
 
     @Test
@@ -85,6 +85,7 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("h1", leader + " is the leader.");
         awaitText("#candidates", "hot standby");
         awaitText("#witnesses", "witness");
+        awaitText("#file-system", "connected");
         awaitText(".address", Cluster.VIRTUAL_IP);
 
         cluster.lab().powerOff(leader);
@@ -92,8 +93,8 @@ class StatusPageLabTest extends SharedClusterTests {
         awaitText("h1", standby + " is the leader.");
         awaitText("#notice", "is not responding");
         awaitText("#problems", "no-hot-standby");
-        awaitText("#risk", "No hot standby");
-        assertThat(browser.run("return document.title").toString()).contains("No hot standby");
+        awaitText("#risk", leader + " is unreachable");
+        assertThat(browser.run("return document.title").toString()).contains(leader + " is unreachable");
         assertThat(colorOf("#risk")).isEqualTo(colorOf("#problems b.critical")).isNotEqualTo(colorOf("h1"));
         awaitText("#takeovers", standby + ": " + leader + " became unreachable");
         assertThat(cluster.lab().takeoverSince(epoch).orElseThrow().phaseMicros())

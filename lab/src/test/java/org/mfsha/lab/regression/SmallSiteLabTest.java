@@ -71,8 +71,7 @@ class SmallSiteLabTest {
                         .isEmpty();
                 assertThat(before).contains("Redundant:  NO", "CRITICAL [chunks-endangered]");
                 assertThat(during)
-                        .contains("wait for the chunkservers on "
-                                + cluster.lab().host(leader).address());
+                        .contains("wait for the chunkservers on " + leader);
                 cluster.awaitNoProblem(cluster.leader().node(), "chunks-missing");
             }
         }
@@ -233,7 +232,7 @@ class SmallSiteLabTest {
             assertThat(cluster.mfsha(leader, "doctor").output()).contains("[no-spare-vote]");
             assertThat(cluster.on(leader, "curl", "-si", redundancyCheck(cluster, leader))
                             .output())
-                    .contains(" 503 ", "no-spare-vote");
+                    .contains(" 503 ", "no spare vote");
         }
     }
 

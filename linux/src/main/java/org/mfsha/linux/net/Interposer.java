@@ -39,7 +39,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_5";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_6";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -66,6 +66,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
     private static final NativeFunction HAS_LOST_REPORTS =
             SynchronousLibrary.bind("control_has_lost_reports", INT, POINTER);
+    private static final NativeFunction REFUSALS = SynchronousLibrary.bind("control_refusals", LONG, POINTER, LONG);
     private static final NativeFunction RECORDS_SIZE = SynchronousLibrary.bind("control_records_size", LONG);
     private static final NativeFunction TAKE_RECORDS =
             SynchronousLibrary.bind("control_take_records", LONG, POINTER, POINTER);
@@ -292,6 +293,14 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     /** Lets mfsmaster serve new clients directly. Loans that are on their way still arrive. */
     public void stopLending() {
         keepLending(0, false);
+    }
+
+    /**
+     * Returns a counter that grows whenever mfsmaster refuses a reconnection of the session; 0 if no refusal is known.
+     * Any host can cause a refusal, so use the counter only for reports.
+     */
+    public long refusals(long session) {
+        return callIfOpen(REFUSALS, link, session);
     }
 
     /** Returns whether the library has ever lost a {@link LoanEvent.Bypassed} or a {@link LoanEvent.Appended}. */

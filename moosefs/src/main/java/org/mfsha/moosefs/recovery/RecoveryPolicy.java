@@ -204,12 +204,14 @@ public final class RecoveryPolicy {
      * because they did not reconnect.
      */
     public ResendReport resendReport(long now) {
-        return resent.report(now);
+        ResendReport report = resent.report(now);
+        return new ResendReport(report.failed(), late.withoutRecovered(report.absentSessions()));
     }
 
     /** Returns the appends that timeouts have put at risk so far. */
     public AppendRisks appendRisks(long now) {
-        return scheduler.appendRisks(now);
+        AppendRisks risks = scheduler.appendRisks(now);
+        return new AppendRisks(risks.files(), late.withoutRecovered(risks.absentSessions()));
     }
 
     /**
@@ -413,7 +415,7 @@ public final class RecoveryPolicy {
                 && !scheduler.overtaken.awaitsRetryOf(session)) {
             client.recovering = false;
             client.stageStartedAt = now;
-            late.remove(session);
+            late.recovered(session, now);
         }
     }
 

@@ -16,6 +16,8 @@ package org.mfsha.moosefs.wire;
  * @param highestGoal the highest goal of any chunk; 0 if there is no chunk
  * @param fewestCopies the lowest number of copies of a chunk that has some, but fewer than its goal;
  *     {@link Integer#MAX_VALUE} if there is no such chunk
+ * @param totalChunks the number of chunks
+ * @param singleCopyChunks chunks that should have one copy and have one
  */
 public record ChunkProgress(
         long registeredCopies,
@@ -26,7 +28,9 @@ public record ChunkProgress(
         boolean disconnecting,
         int highestMissingGoal,
         int highestGoal,
-        int fewestCopies) {
+        int fewestCopies,
+        long totalChunks,
+        long singleCopyChunks) {
     /** The matrix has a row for each goal and a column for each number of copies, both from 0 to 10. */
     private static final int MATRIX_SIZE = 11;
 
@@ -41,6 +45,8 @@ public record ChunkProgress(
         long expected = 0;
         long endangered = 0;
         long missing = 0;
+        long total = 0;
+        long single = 0;
         int highestMissingGoal = 0;
         int highestGoal = 0;
         int fewestCopies = Integer.MAX_VALUE;
@@ -50,6 +56,8 @@ public record ChunkProgress(
                 registered += chunks * Math.min(copies, goal);
                 expected += chunks * goal;
                 endangered += copies == 1 && goal > 1 ? chunks : 0;
+                total += chunks;
+                single += copies == 1 && goal == 1 ? chunks : 0;
                 missing += copies == 0 ? chunks : 0;
                 highestGoal = chunks > 0 ? goal : highestGoal;
                 if (chunks > 0 && copies == 0) {
@@ -68,6 +76,8 @@ public record ChunkProgress(
                 (flags & CHUNKSERVERS_DISCONNECTING) != 0,
                 highestMissingGoal,
                 highestGoal,
-                fewestCopies);
+                fewestCopies,
+                total,
+                single);
     }
 }

@@ -61,9 +61,22 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
      * @param connected whether its registration has started and its connection is still open
      * @param maintenance whether an operator has put it into MooseFS's chunkserver maintenance mode
      * @param disks the kinds of its disks
+     * @param labels its labels, with bit 0 for A; 0 if it is not connected
      */
     public record Chunkserver(
-            String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
+            String address,
+            int port,
+            MooseVersion version,
+            boolean connected,
+            boolean maintenance,
+            Disks disks,
+            int labels) {
+        /** Creates a chunkserver without labels. */
+        public Chunkserver(
+                String address, int port, MooseVersion version, boolean connected, boolean maintenance, Disks disks) {
+            this(address, port, version, connected, maintenance, disks, 0);
+        }
+
         /** Returns {@code ADDRESS:PORT}, which identifies the chunkserver. */
         public String endpoint() {
             return address + ":" + port;
@@ -106,9 +119,7 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         while (in.remaining() > 0) {
             Chunkserver entry = parseEntry(in, masterVersion.hasExtendedReplies());
             (entry.port() == PlaceholderChunkserver.PORT ? placeholders : servers).add(entry);
-            in.skip(4 + 4 + 4); // errors, load, grace
-            hasLabels |= in.i32() != 0;
-            in.skip(1); // removal status
+            hasLabels |= entry.labels() != 0;
         }
         return new ChunkserverList(servers, placeholders, hasLabels);
     }
@@ -120,7 +131,11 @@ public record ChunkserverList(List<Chunkserver> servers, List<Chunkserver> place
         String address = Ipv4.dotted(in.i32());
         in.skip(hasTwoAddresses ? 4 : 0); // the address as mapped for the requester (multilan.c)
         int port = in.i32() >>> Short.SIZE; // followed by the id
-        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, parseDisks(in));
+        Disks disks = parseDisks(in);
+        in.skip(4 + 4 + 4); // errors, load, grace
+        int labels = in.i32();
+        in.skip(1); // removal status
+        return new Chunkserver(address, port, version, (flags & 1) == 0, (flags & 2) != 0, disks, labels);
     }
 
     private static Disks parseDisks(PayloadReader in) throws ProtocolException {

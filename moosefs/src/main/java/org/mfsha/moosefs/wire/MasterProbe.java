@@ -6,6 +6,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -148,6 +149,34 @@ public final class MasterProbe implements AutoCloseable {
     public ChunkProgress chunkProgress() throws IOException {
         return ChunkProgress.parse(
                 exchangeLocked(Packet.empty(Packet.CHUNKS_MATRIX), Packet.CHUNKS_MATRIX_REPLY), channel.peer());
+    }
+
+    /** Requests all sessions, including the disconnected ones. See {@link SessionList#pause} before you repeat this. */
+    public SessionList sessions() throws IOException {
+        MooseVersion master = masterVersion();
+        return SessionList.parse(
+                exchangeLocked(SessionList.request(master), Packet.SESSION_LIST_REPLY), master, channel.peer());
+    }
+
+    /** Requests the storage classes. Empty if the layout of this MooseFS version is not known. */
+    public Optional<StorageClasses> storageClasses() throws IOException {
+        requestLock.lock();
+        try {
+            MooseVersion master = masterVersion();
+            Optional<Packet> request = StorageClassReader.request(master);
+            if (request.isEmpty()) {
+                return Optional.empty();
+            }
+            // With one write, so that the master normally changes no chunk between its two replies.
+            channel.sendAll(List.of(Packet.empty(Packet.CHUNKS_MATRIX), request.get()));
+            Packet matrix = channel.expect(Packet.CHUNKS_MATRIX_REPLY, requestTimeout);
+            Packet classes = channel.expect(Packet.SCLASS_INFO + 1, requestTimeout);
+            return Optional.of(new StorageClasses(
+                    StorageClassReader.parse(classes, master, channel.peer()),
+                    ChunkProgress.parse(matrix, channel.peer()).endangeredChunks()));
+        } finally {
+            requestLock.unlock();
+        }
     }
 
     /** Requests one of a file's paths (matoclserv.c, matoclserv_mass_resolve_paths), decoded as UTF-8. */

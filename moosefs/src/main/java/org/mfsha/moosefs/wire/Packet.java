@@ -51,6 +51,9 @@ public record Packet(int type, byte[] payload) {
     /** {@code MATOCL_SESSION_LIST}: a record for each client (sessions.c). */
     public static final int SESSION_LIST_REPLY = 509;
 
+    /** {@code CLTOMA_SCLASS_INFO}: requests the storage classes with their numbers of chunks. */
+    public static final int SCLASS_INFO = 542;
+
     /** {@code CLTOMA_INFO}: requests overall statistics and the metadata version. */
     public static final int INFO = 510;
 

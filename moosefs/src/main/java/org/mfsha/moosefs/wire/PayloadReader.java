@@ -59,6 +59,13 @@ final class PayloadReader {
         require(bytes).position(payload.position() + bytes);
     }
 
+    byte[] bytes(int count) throws ProtocolException {
+        require(count);
+        byte[] bytes = new byte[count];
+        payload.get(bytes);
+        return bytes;
+    }
+
     void expectEnd() throws ProtocolException {
         if (payload.hasRemaining()) {
             throw new ProtocolException(context + ": " + payload.remaining()

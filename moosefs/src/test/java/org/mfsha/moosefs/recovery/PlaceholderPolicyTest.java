@@ -57,7 +57,7 @@ final class PlaceholderPolicyTest {
         var placeholder = new Chunkserver("0.0.0.1", 0, master, true, false, Disks.REGULAR);
         var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder), labels);
         var chunks = new ChunkProgress(
-                0, 0, 0, missing, registering, disconnecting, missing > 0 ? goal : 0, goal, fewestCopies);
+                0, 0, 0, missing, registering, disconnecting, missing > 0 ? goal : 0, goal, fewestCopies, 0, 0);
         var decision = policy.decide(
                 new PlaceholderPolicy.Sample(master, list, chunks, registered, uniqueMode, olderCandidate));
         placeholders = decision.count();

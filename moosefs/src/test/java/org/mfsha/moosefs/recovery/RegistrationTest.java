@@ -40,7 +40,7 @@ final class RegistrationTest {
                 .toList();
         registration.observe(
                 new ChunkserverList(list),
-                new ChunkProgress(copies, 1_000, 0, 0, registering, false, 0, 2, 1),
+                new ChunkProgress(copies, 1_000, 0, 0, registering, false, 0, 2, 1, 0, 0),
                 nanos(millis));
         return registration.progress(nanos(millis));
     }

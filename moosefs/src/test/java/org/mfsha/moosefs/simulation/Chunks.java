@@ -351,6 +351,6 @@ final class Chunks {
                 false,
                 missing > 0 ? goal : 0,
                 expected > 0 ? goal : 0,
-                fewest);
+                fewest, 0, 0);
     }
 }

@@ -165,6 +165,24 @@ class RealMasterWireIT {
     }
 
     @Test
+    void probeReportsSessionsAndStorageClasses() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory);
+                MasterProbe probe = MasterProbe.connect(master.clients(), LONG_TIMEOUT)) {
+            Path mount = master.mount();
+
+            assertThat(probe.sessions().sessions()).singleElement().satisfies(session -> {
+                assertThat(session.connected()).isTrue();
+                assertThat(session.address()).isEqualTo("127.0.0.1");
+                assertThat(session.mountPoint()).isEqualTo(mount.toString());
+            });
+            assertThat(probe.storageClasses().orElseThrow().classes())
+                    .filteredOn(StorageClasses.StorageClass::assigned)
+                    .extracting(StorageClasses.StorageClass::createdCopies)
+                    .containsExactly(2);
+        }
+    }
+
+    @Test
     void frozenMasterAcceptsConnectionButProbeTimesOut() throws Exception {
         try (RealMaster master = RealMaster.startFresh(directory)) {
             master.signal("STOP");

@@ -1,10 +1,13 @@
 package org.mfsha.agent.admin.http;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.cluster.status.TakeoverNotes;
+import org.mfsha.agent.cluster.status.TakeoverRecord;
 
 /**
  * Builds the {@code /overview} response, which the status page polls every second. Its format may change with the page,
@@ -15,6 +18,9 @@ import org.mfsha.agent.cluster.status.RecordJson;
  * @param agents the base URL of each agent, as {@code http://ADDRESS:PORT}, by node name
  */
 record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<String, String> agents) {
+    /** The page shows eight takeovers, and the gap before the oldest one depends on a ninth. */
+    private static final int MAX_NOTES = 9;
+
     /**
      * Returns the overview as a map for JSON serialization.
      *
@@ -28,6 +34,9 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
         map.put(
                 "points",
                 statusHistory.after(after).stream().map(Overview::toMap).toList());
+        List<TakeoverRecord> takeovers = snapshot.takeovers().stream().filter(takeover -> !takeover.leader().isEmpty()).toList();
+        List<TakeoverRecord> recent = takeovers.subList(Math.max(0, takeovers.size() - MAX_NOTES), takeovers.size());
+        map.put("takeoverNotes", RecordJson.toJsonValue(TakeoverNotes.of(recent)));
         map.put("version", ProgramVersion.get());
         map.put("agents", agents);
         return map;

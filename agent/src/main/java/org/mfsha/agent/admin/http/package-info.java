@@ -9,6 +9,7 @@
  * and {@link org.mfsha.agent.admin.http.WebServer} handles the connections.
  *
  * <p>To add a metric, define it in {@link org.mfsha.agent.admin.http.AgentMetrics},
+ * {@link org.mfsha.agent.admin.http.FileSystemMetrics},
  * {@link org.mfsha.agent.admin.http.ClusterMetrics}, {@link org.mfsha.agent.admin.http.TakeoverMetrics} or
  * {@link org.mfsha.agent.admin.http.RecoveryMetrics}. If it needs a value that {@code Snapshot} does not have, add a
  * component and populate it in {@code runtime.MetricsCollector}.

@@ -91,7 +91,7 @@ public final class LegacyReports {
             case PeerMessage.LegacyHealth health -> problems = problemsOf(sender, health);
             case PeerMessage.LegacySettings(var values) -> settings = NodeReport.Setting.listOf(values);
             case PeerMessage.LegacyRecovery(long epoch, var status) ->
-                serving = Optional.of(new Serving(epoch, status));
+                serving = Optional.of(new Serving(epoch, status, Optional.empty()));
             case PeerMessage.LegacyHeartbeat(var heartbeat, String reason, String json) -> {
                 notReady = NodeReport.NotReady.of(heartbeat.status().notReadyId(), reason);
                 takeover = json.isEmpty() ? takeover : Optional.of(RecordJson.parse(TakeoverRecord.class, json));

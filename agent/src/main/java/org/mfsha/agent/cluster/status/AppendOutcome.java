@@ -1,6 +1,5 @@
 package org.mfsha.agent.cluster.status;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,8 +11,9 @@ import java.util.Optional;
  * @param files the first of these files, each with its inode number and the other mount's host; the leader's log lists
  *     all, with their paths
  * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
+ * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others
  */
-public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {
+public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions, Optional<String> absentMounts) {
     private static final int MAX_FILES = 3;
     private static final int MAX_SESSIONS = 8;
 
@@ -21,6 +21,11 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
     public AppendOutcome {
         files = files.stream().limit(MAX_FILES).toList();
         absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
+    }
+
+    /** Creates an outcome without the names of the mounts, as release 0.5.0 reports it. */
+    public AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {
+        this(preserved, fileCount, files, absentSessions, Optional.empty());
     }
 
     /** Describes the files in which appends may have been overwritten; empty if none is known. */
@@ -34,14 +39,11 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
                         + more);
     }
 
-    /** Returns one line for each kind of risk. */
-    public List<String> warnings() {
-        List<String> lines = new ArrayList<>(fileWarning().stream().toList());
-        if (!absentSessions.isEmpty()) {
-            lines.add("sessions " + absentSessions
-                    + " did not reconnect in time; appends that they had buffered may be missing;"
-                    + " the new leader's log has their hosts");
-        }
-        return lines;
+    /** Describes the mounts whose buffered appends may be missing; empty if there is none. */
+    public Optional<String> absenceWarning() {
+        return absentSessions.isEmpty()
+                ? Optional.empty()
+                : Optional.of(absentMounts.orElse("sessions " + absentSessions)
+                        + " did not reconnect in time; appends that were buffered there may be missing");
     }
 }

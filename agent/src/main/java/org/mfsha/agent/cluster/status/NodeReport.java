@@ -83,10 +83,11 @@ public record NodeReport(
 
     /**
      * The facts that only the leader knows. {@code ReplicaReport.serving} builds this record for each heartbeat, and
-     * must not block. The description of the file system belongs here.
+     * must not block.
      *
      * @param epoch the epoch of the leader's takeover; a later epoch bump does not change it
      * @param recovery the state of the recovery after that takeover
+     * @param fileSystem empty if the leader runs release 0.5.0
      */
-    public record Serving(long epoch, RecoveryStatus recovery) {}
+    public record Serving(long epoch, RecoveryStatus recovery, Optional<FileSystemStatus> fileSystem) {}
 }

@@ -52,7 +52,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         problems = ProblemOrder.causesFirst(problems);
         Redundancy answer = whyNotRedundant(layout, problems)
                 .map(reason -> new Redundancy(false, reason))
-                .orElse(new Redundancy(true, "the cluster can lose any one host"));
+                .orElse(new Redundancy(true, promise()));
         return status.withRedundancy(answer, problems);
     }
 
@@ -60,14 +60,16 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         List<String> causes = problems.stream()
                 .map(Problem::id)
                 .filter(id -> id.impact() == Impact.NO_FAILOVER || id.impact() == Impact.OUTAGE)
-                .map(ProblemId::label)
+                .map(RiskRule::inWords)
                 .distinct()
                 .toList();
         if (status.leader().isEmpty()) {
             return Optional.of("the cluster has no leader");
         }
         if (!causes.isEmpty()) {
-            return Optional.of("the cluster cannot lose a host now, because of " + String.join(", ", causes));
+            List<String> down = layout.members().stream().map(Member::node).filter(node -> !node.reachable()).map(NodeStatus::name).toList();
+            String first = down.isEmpty() ? "" : String.join(" and ", down) + " unreachable, ";
+            return Optional.of("cannot lose a host now: " + first + String.join(", ", causes));
         }
         List<String> unknown = layout.voting().stream().filter(status::lacksReportOf).toList();
         if (!unknown.isEmpty()) {
@@ -81,7 +83,27 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         }
         return status.recovery()
                 .filter(recovery -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
-                .map(_ -> "the chunkservers have not reported all their copies yet");
+                .map(_ -> "the chunkservers have not reported all their copies yet")
+                .or(() -> status.fileSystem()
+                        .filter(described -> described.chunks().isEmpty())
+                        .map(_ -> "the state of the chunks is unknown"));
+    }
+
+    private String promise() {
+        return status.fileSystem()
+                .flatMap(FileSystemStatus::chunks)
+                .flatMap(ChunkCounts::unprotected)
+                .map(chunks -> "failover is ready, but " + chunks)
+                .orElse("the cluster can lose any one host");
+    }
+
+    private static String inWords(ProblemId id) {
+        return switch (id) {
+            case CLIENT_PATH -> "clients cannot reach a candidate";
+            case ADDRESS_MISSING -> "virtual IP missing";
+            case CONFIG_ERROR -> "error in the configuration";
+            default -> id.label().replace("virtual-ip", "virtual IP").replace('-', ' ');
+        };
     }
 
     /** Returns what the cluster would lack after a disruption, outages first. Empty if it would lack nothing. */

@@ -22,6 +22,7 @@ import java.util.Set;
  * @param synchronous the state of synchronous replication as last reported by the leader; empty if it is disabled
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
  * @param redundancy whether the cluster can lose a host now; empty if the agent is older than release 0.5.0
+ * @param fileSystem the chunkservers, mounts and chunks; empty if no leader reports them
  */
 public record Status(
         String node,
@@ -38,13 +39,16 @@ public record Status(
         Optional<PauseStatus> pause,
         Optional<SynchronousStatus> synchronous,
         Optional<RecoveryStatus> recovery,
-        Optional<Redundancy> redundancy) {
+        Optional<Redundancy> redundancy,
+        Optional<FileSystemStatus> fileSystem) {
     /** The problems that release 0.4.0 does not know. */
     private static final Set<ProblemId> ADDED_AFTER_0_4 = Set.of(
             ProblemId.NO_SPARE_VOTE,
             ProblemId.REPORT_MISSING,
             ProblemId.CHUNKS_REVERTED,
             ProblemId.REPLIES_LOST,
+            ProblemId.MOUNTS_REFUSED,
+            ProblemId.ALL_MOUNTS_REFUSED,
             ProblemId.INTERPOSER_UNVERIFIED,
             ProblemId.CHUNK_REPAIR_DISABLED,
             ProblemId.CONFIG_ERROR,
@@ -104,6 +108,7 @@ public record Status(
                 pause,
                 synchronous,
                 recovery,
-                answer);
+                answer,
+                fileSystem);
     }
 }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -26,6 +27,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
+import org.mfsha.agent.cluster.status.PeerCounts;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
@@ -324,13 +326,18 @@ public final class Recovery implements AutoCloseable {
         return running.flatMap(Running::loop).map(ProxyLoop::absentMounts).orElse(AbsentMounts.NONE);
     }
 
-    private AppendOutcome appendOutcome() {
+    private AppendOutcome appendOutcome(LongFunction<Optional<String>> mountName) {
         AppendRisks risks = report().appendRisks();
         // No paths, because the status is served without authentication.
         List<String> files = risks.files().stream()
                 .map(file -> "inode " + file.inode() + " (" + mounts.hostOf(file.session()) + ")")
                 .toList();
-        return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions());
+        return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions(), describe(risks.absentSessions(), mountName));
+    }
+
+    private Optional<String> describe(List<Long> sessions, LongFunction<Optional<String>> mountName) {
+        Stream<String> names = sessions.stream().map(session -> mountName.apply(session).orElse(mounts.hostOf(session)));
+        return sessions.isEmpty() ? Optional.empty() : Optional.of(PeerCounts.firstOf(names, sessions.size()));
     }
 
     private void reportAppendRisks() {
@@ -406,6 +413,11 @@ public final class Recovery implements AutoCloseable {
 
     /** Returns the current progress, or the final result. Valid only after {@link #start}. */
     public RecoveryStatus status() {
+        return status(_ -> Optional.empty());
+    }
+
+    /** Like {@link #status()}, with a function that may know a better name for a session than its address. */
+    public RecoveryStatus status(LongFunction<Optional<String>> mountName) {
         Running current = running.orElseThrow();
         Optional<Duration> total = duration;
         Registration.Progress progress = current.monitor().progress();
@@ -430,21 +442,21 @@ public final class Recovery implements AutoCloseable {
                 counters.delayedTotal(),
                 counters.resolvedCreates(),
                 failure(),
-                Optional.of(appendOutcome()),
+                Optional.of(appendOutcome(mountName)),
                 total.isPresent()
                         ? Optional.empty()
                         : current.monitor().waitingFor().or(() -> current.loop().flatMap(ProxyLoop::waitingFor)),
                 pacing.turn().isPresent(),
-                resendOutcome(counters.resends()));
+                resendOutcome(counters.resends(), mountName));
     }
 
-    private static Optional<ResendOutcome> resendOutcome(ResendReport report) {
+    private Optional<ResendOutcome> resendOutcome(ResendReport report, LongFunction<Optional<String>> mountName) {
         // No file names, because the status is served without authentication.
         List<String> failed =
                 report.failed().stream().map(ResendReport.Failure::summary).toList();
         return report.equals(ResendReport.NONE)
                 ? Optional.empty()
-                : Optional.of(new ResendOutcome(failed.size(), failed, report.absentSessions()));
+                : Optional.of(new ResendOutcome(failed.size(), failed, report.absentSessions(), describe(report.absentSessions(), mountName)));
     }
 
     /** Returns the failure of the proxy, if any. It is listed for as long as this node is serving. */

@@ -84,10 +84,11 @@ function formatRounded(millis) {
   return millis < 7200000 ? Math.round(millis / 60000) + " min" : Math.round(millis / 3600000) + " h";
 }
 
-/** Capitalizes a message, unless it starts with a node name, and adds a full stop. */
+/** Capitalizes a message, unless it starts with the name of a host or a program, and adds a full stop. */
 function toSentence(text) {
-  const startsWithNode = text.split(" ", 1)[0].replace(/'s$/, "") in agents;
-  return (startsWithNode ? text : text.charAt(0).toUpperCase() + text.slice(1)) + (/[.!?]$/.test(text) ? "" : ".");
+  const first = text.split(" ", 1)[0];
+  const startsWithName = first.replace(/'s$|,$/, "") in agents || /^mfs|[\d.:]/.test(first);
+  return (startsWithName ? text : text.charAt(0).toUpperCase() + text.slice(1)) + (/[.!?]$/.test(text) ? "" : ".");
 }
 
 const ROLE_LABELS = {
@@ -102,7 +103,7 @@ const TAKEOVER_REASONS = {
   "adoption": () => "adopted an unmanaged mfsmaster",
   "lease-lost": previous => previous + " became unreachable",
   "master-lost": previous => "mfsmaster on " + previous + " exited or hung",
-  "cold-start": () => "start after a power failure or crash; the last changes may be lost",
+  "cold-start": () => "start after a power failure or crash",
   "switchover": () => "requested switchover",
   "rollback": () => "rollback to an earlier version",
   "forced": () => "forced failover with lost changes"
@@ -146,7 +147,13 @@ function clusterSummary(status) {
   const hot = status.nodes.filter(node => node.hot && node.name !== status.leader).map(node => node.name);
   const guarantee = status.synchronous?.standbys.length
     ? ", with all changes acknowledged since " + formatTime(new Date(status.synchronous.since)) : "";
-  return since + "If the leader fails, " + joinWithOr(hot) + " takes over automatically" + guarantee + ".";
+  return since + "If the leader fails, " + joinWithOr(hot) + " takes over automatically" + guarantee + "."
+    + unprotectedChunks(status.fileSystem?.chunks);
+}
+
+function unprotectedChunks(chunks) {
+  return (chunks?.missing ? " " + formatCount(chunks.missing, "chunk is", "chunks are") + " missing." : "")
+    + (chunks?.singleCopy ? " " + formatCount(chunks.singleCopy, "chunk has", "chunks have") + " one copy by design." : "");
 }
 
 // ---------------------------------------------------------------- DOM helpers
@@ -202,6 +209,7 @@ function render(baseUrl) {
   renderRecovery(status.recovery);
   renderProblems(status.problems);
   renderCluster(status);
+  renderFileSystem(status);
   renderCharts(latest);
   renderTakeovers();
 }
@@ -211,9 +219,13 @@ function redundancyWarning(status) {
   const lost = status.nodes.filter(node => !node.reachable);
   if (status.problems.some(problem => problem.impact === "outage")) return "Clients are not served";
   if (status.pause) return "Failover is paused";
+  if (lost.length) return (lost.length === 1 ? lost[0].name + " is" : lost.length + " nodes are") + " unreachable";
   if (status.problems.some(problem => problem.id === "no-hot-standby")) return "No hot standby";
+  if (status.problems.some(problem => problem.id === "chunkservers-disconnected") && status.fileSystem?.chunkservers?.absent) {
+    return formatCount(status.fileSystem.chunkservers.absent, "chunkserver is", "chunkservers are") + " absent";
+  }
   if (status.redundancy?.canLoseHost === false) return "Cannot lose a host";
-  if (lost.length) return formatCount(lost.length, "node is", "nodes are") + " unreachable";
+  if (status.fileSystem?.chunks?.missing) return "Chunks are missing";
   return status.problems.length ? formatCount(status.problems.length, "problem") : "";
 }
 
@@ -257,8 +269,10 @@ function renderRecovery(recovery) {
     ? " about " + formatRounded(Math.max(1000, recovery.remainingMillis)) + " remaining" : "";
   setText($("#recovery h2"), "Recovery: " + (RECOVERY_PHASES[recovery.phase] || recovery.phase));
   updateChildren($("#recovery output"), [percent, remaining], () => [percent + "%", element("small", {}, remaining)]);
+  // The bar measures chunk copies, which say nothing about the progress of the later phases.
+  $("#recovery progress").hidden = $("#recovery output").hidden = !registering;
   $("#recovery progress").value = percent / 100;
-  setText($("#registration"), formatCopies(recovery) + " · " + recovery.chunkserversConnected + " of "
+  setText($("#registration"), formatCopies(recovery) + " registered · " + recovery.chunkserversConnected + " of "
     + formatCount(recovery.chunkserversExpected, "chunkserver")
     + (recovery.paced ? " · paced to serve clients first" : "")
     + (recovery.waitingFor ? " · waiting for " + recovery.waitingFor : ""));
@@ -269,15 +283,45 @@ function renderRecovery(recovery) {
 function recoveryOutcome(recovery) {
   return "Recovery " + (recovery.completed ? "completed in " : "was interrupted after ") + formatDuration(recovery.durationMillis)
     + ": " + formatCopies(recovery) + " registered, " + formatCount(recovery.delayedRequestsTotal, "request") + " delayed"
-    + (recovery.proxiedClientsTotal === undefined ? "." : ", " + formatCount(recovery.proxiedClientsTotal, "client") + " proxied.")
-    + (recovery.proxyFailure ? " Proxy failed: " + recovery.proxyFailure : "");
+    + (recovery.proxiedClientsTotal === undefined ? "." : ", " + formatCount(recovery.proxiedClientsTotal, "client") + " proxied.");
 }
 
 function renderProblems(problems) {
   $("#problems").hidden = !problems.length;
-  updateChildren($("#problems ul"), problems, all => all.map(({ id, severity, message }) =>
-    element("li", {}, element("b", { className: severity ?? "" }, id),
-      " ", ...withCommands(toSentence(message)))));
+  updateChildren($("#problems ul"), problems, all => all.map(problem => {
+    const { id, severity, subject, summary = problem.message, detail, remedy } = problem;
+    const named = !subject || subject === "cluster" || summary.split(/[ :,]/).includes(subject);
+    return element("li", {}, element("b", { className: severity ?? "" }, id),
+      " ", ...withCommands(toSentence(named ? summary : subject + ": " + summary)),
+      ...[detail, remedy].filter(Boolean).map(text => element("p", {}, ...withCommands(toSentence(text)))));
+  }));
+}
+
+// ---------------------------------------------------------------- File system
+const MAX_NAMED_PEERS = 3;
+
+const paragraph = (className, ...children) => element("p", { className }, ...children);
+const unlessZero = (className, count, label) => count ? [paragraph(className, numberFormat.format(count) + " " + label)] : [];
+
+function renderFileSystem(status) {
+  const column = (title, value, describe) => element("div", {}, element("h2", {}, title),
+    ...(value ? describe(value) : [paragraph("count unusual", "unknown")]));
+  $("#file-system").hidden = status.leader === undefined;
+  updateChildren($("#file-system"), status.fileSystem ?? {}, ({ chunkservers, mounts, chunks }) => [
+    column("Chunkservers", chunkservers, describePeers), column("Mounts", mounts, describePeers), column("Chunks", chunks, describeChunks)]);
+}
+
+function describePeers({ connected, absent, refused, unavailable }) {
+  const named = unavailable.slice(0, MAX_NAMED_PEERS).map(peer => paragraph("note",
+    peer.host + ":" + peer.instance + ", " + peer.state.replace("-", " ") + " since " + formatTime(new Date(peer.since))));
+  return [paragraph("count", numberFormat.format(connected) + " connected"), ...unlessZero("bad", refused, "refused"),
+    ...unlessZero("unusual", absent, "absent"), ...named, ...unlessZero("note", absent + refused - named.length, "more")];
+}
+
+function describeChunks({ total, missing, endangered, singleCopy }) {
+  return [paragraph("count", numberFormat.format(total) + " in total"), ...unlessZero("bad", missing, "missing"),
+    ...unlessZero("bad", endangered, "endangered"), ...unlessZero("note", singleCopy, "with one copy by design"),
+    ...(missing ? [paragraph("note", ...withCommands("`mfscli -SMF` lists the files with missing chunks."))] : [])];
 }
 
 // ---------------------------------------------------------------- Cluster diagram
@@ -489,10 +533,14 @@ function renderTakeovers() {
   const recent = takeovers.filter(takeover => takeover.leader).slice(-8).reverse();
   $("#takeovers").hidden = !recent.length;
   const maxMicros = Math.max(1, ...recent.map(totalMicros));
-  updateChildren($("#takeovers ol"), recent, all => all.map(each => element("li", {}, takeoverDetails(each, maxMicros))));
+  // An agent of release 0.5.0 sends no notes.
+  const rows = recent.map(takeover => [takeover, latest.takeoverNotes?.find(notes => notes.epoch === takeover.epoch)]);
+  updateChildren($("#takeovers ol"), rows, all => all.flatMap(([takeover, notes]) => [
+    element("li", {}, takeoverDetails(takeover, notes, maxMicros)),
+    ...(notes?.gap ? [element("li", { className: "gap" }, ...withCommands(toSentence(notes.gap)))] : [])]));
 }
 
-function takeoverDetails(takeover, maxMicros) {
+function takeoverDetails(takeover, notes, maxMicros) {
   const reason = (TAKEOVER_REASONS[takeover.reason] || (() => takeover.reason))(takeover.previousLeader || "the leader");
   const bar = element("div", { className: "bar" }, ...takeover.phases.map(phase => {
     const part = element("i", { className: "s" + (PHASE_GROUPS[phase.name] ?? 1), title: phase.name });
@@ -502,23 +550,20 @@ function takeoverDetails(takeover, maxMicros) {
   bar.setAttribute("aria-hidden", "true");
   const phases = element("dl", { className: "phases" }, ...takeover.phases.map(phase => element("div", {},
     element("dt", {}, phase.name.replaceAll("-", " ")), element("dd", {}, (phase.micros / 1000).toFixed(1) + " ms"))));
-  const outcome = (...children) => [element("p", { className: "outcome" }, ...children)];
-  const recovery = takeover.recovery ? outcome(recoveryOutcome(takeover.recovery)) : [];
-  const appends = takeover.recovery?.appends;
-  const atRisk = appends?.fileCount ? outcome("Appends to " + formatCount(appends.fileCount, "file", "files")
-    + " may have been overwritten: " + appends.files.join(", ")) : [];
-  const lost = takeover.hasAllAcked && takeover.warning ? []
-    : takeover.hasAllAcked ? outcome("No acknowledged " + (appends?.preserved ? "change" : "changelog entry") + " was lost.")
-    : takeover.lostCount ? outcome(...withCommands(formatCount(takeover.lostCount, "change was", "changes were")
-      + " lost. For details, run `mfsha history --lost " + takeover.epoch + "`."))
-    : [];
+  const outcome = [
+    "Epoch " + takeover.epoch + ": " + (notes?.verdict ?? "run `mfsha history` to see whether changes were lost"),
+    takeover.lostCount && "`mfsha history --lost " + takeover.epoch + "` lists the lost changes",
+    ...(notes?.warnings ?? []), takeover.recovery && recoveryOutcome(takeover.recovery)
+  ].filter(Boolean).map(text => paragraph("outcome", ...withCommands(toSentence(text))));
+  const isCertain = takeover.reason === "rollback" || (takeover.lostCount && !takeover.hasAllAcked);
+  const mark = notes?.mayHaveLoss ? [element("strong", { className: "bad" }, isCertain ? "Changes were lost" : "Changes may be lost")] : [];
   return element("details", {},
     element("summary", {},
       element("time", { dateTime: takeover.startedAt }, formatTime(new Date(takeover.startedAt))),
-      element("span", {}, element("em", {}, takeover.leader), ": " + reason),
+      element("span", {}, element("em", {}, takeover.leader), ": " + reason, ...mark),
       bar,
       element("b", {}, formatDuration(totalMicros(takeover) / 1000))),
-    phases, ...recovery, ...lost, ...atRisk, ...(takeover.warning ? outcome("Warning: " + takeover.warning) : []));
+    ...outcome, phases);
 }
 
 // ---------------------------------------------------------------- Startup

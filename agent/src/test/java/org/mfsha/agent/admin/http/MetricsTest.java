@@ -2,11 +2,17 @@ package org.mfsha.agent.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.ChunkCounts;
+import org.mfsha.agent.cluster.status.FileSystemStatus;
+import org.mfsha.agent.cluster.status.PeerCounts;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.UnavailablePeer;
 import org.mfsha.core.history.EpochRecord;
 
 final class MetricsTest {
@@ -112,5 +118,15 @@ final class MetricsTest {
                         "mfsha_recovery_active 0\n",
                         "mfsha_recovery_registration_duration_seconds 26\n",
                         "mfsha_recovery_proxy_failed 1\n");
+    }
+
+    @Test
+    void exportsOnlyTheKnownPartsOfTheFileSystem() {
+        var absent = new UnavailablePeer("m3", "10.0.0.3", "9422", UnavailablePeer.State.ABSENT, Instant.EPOCH);
+        var fileSystem = new FileSystemStatus(Optional.of(new PeerCounts(2, 1, 0, List.of(absent))), Optional.empty(), Optional.of(new ChunkCounts(90, 3, 4, 5)));
+
+        assertThat(Metrics.format(Snapshots.withStatus(StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))
+                .contains("mfsha_chunkservers{state=\"absent\"} 1\n", "{host=\"m3\",endpoint=\"10.0.0.3:9422\"} 0\n", "mfsha_missing_chunks 3\n", "mfsha_endangered_chunks 4\n", "mfsha_single_copy_chunks 5\n")
+                .doesNotContain("mfsha_mounts");
     }
 }

@@ -11,6 +11,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
@@ -89,10 +90,15 @@ final class Snapshots {
 
     /** Returns the snapshot of the witness with the given recovery status of the leader. */
     static Snapshot recovering(RecoveryStatus recovery) {
+        return withStatus(StatusExamples.recovering(seenBy("w1").status(), recovery));
+    }
+
+    /** Returns the snapshot of the witness with another status. */
+    static Snapshot withStatus(Status status) {
         Snapshot healthy = seenBy("w1");
         return new Snapshot(
                 healthy.atMillis(),
-                StatusExamples.recovering(healthy.status(), recovery),
+                status,
                 healthy.coreIdleMillis(),
                 healthy.leaseMillis(),
                 healthy.takeovers(),

@@ -69,7 +69,7 @@ final class LegacyReportsTest {
                 List.of(new NodeReport.Setting("SYNCHRONOUS", "strict")),
                 Optional.empty(),
                 Optional.of(record),
-                Optional.of(new Serving(5, StatusExamples.registering(1_000))));
+                Optional.of(new Serving(5, StatusExamples.registering(1_000), Optional.empty())));
 
         NodeReport received = throughDatagrams(sent);
 

@@ -80,6 +80,7 @@ public final class StatusExamples {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -94,6 +95,13 @@ public final class StatusExamples {
     public static Status recovering(Status status, RecoveryStatus recovery) {
         Map<String, Object> changed = RecordJson.toMap(status);
         changed.put("recovery", RecordJson.toMap(recovery));
+        return RecordJson.read(Status.class, changed);
+    }
+
+    /** Returns a copy of the status with the given file system. */
+    public static Status describing(Status status, FileSystemStatus fileSystem) {
+        Map<String, Object> changed = RecordJson.toMap(status);
+        changed.put("fileSystem", RecordJson.toMap(fileSystem));
         return RecordJson.read(Status.class, changed);
     }
 

@@ -106,12 +106,16 @@ final class StatusTest {
                 Virtual IP: 10.77.0.100/24 on m1
                 In sync:    none; replication is asynchronous
 
+                Chunkservers: unknown
+                Mounts:       unknown
+                Chunks:       unknown
+
                 Node       Kind       Role        Ready  Position   Lag           Last seen  Clock offset
                 m1 (here)  candidate  leader      yes    4:1234567  0 entries     -          -
                 m2         candidate  rebuilding  NO     4:1230000  4567 entries  85 ms ago  -3 ms
 
-                Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z; serving after 81.0 ms; 1 changes \
-                were LOST
+                Last takeover: epoch 4, m1 from m2, lease lost, 2026-01-01T00:00:00Z
+                  serving after 81.0 ms; 1 changes were LOST
 
                 Problems:
                   - [config-drift] mfsexports.cfg differs between m1 and m2
