@@ -160,7 +160,7 @@ public record ExportAccounts(Map<Account, String> ids) {
      * Returns the exports in a form for which mfsmaster looks nothing up. Each line keeps its number. A line with an
      * account that has no IDs becomes a comment, because mfsmaster would ignore it too.
      */
-    String numericExports(SharedConfig config) {
+    public String numericExports(SharedConfig config) {
         return Line.of(config).stream().map(this::numeric).collect(Collectors.joining("\n"));
     }
 

@@ -231,7 +231,7 @@ final class Candidate implements LocalNode {
                         replica.report()::blockers,
                         configSync,
                         failoverManager));
-        operations.add(Api.APPLY, (request, _) -> applyConfig(request.dryRun()));
+        operations.add(Api.APPLY, (request, _) -> applyConfig(request));
         var newCluster =
                 new NewClusterOperation(cluster, configSync, () -> lastEntryTimeSeconds(Long.MAX_VALUE), this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
@@ -246,9 +246,9 @@ final class Candidate implements LocalNode {
         operations.add(Api.SKIP_NEXT_ENTRY, skip::skipNext);
     }
 
-    private String applyConfig(boolean dryRun) throws OperationException, InterruptedException {
+    private String applyConfig(Api.Apply request) throws OperationException, InterruptedException {
         try {
-            return configSync.apply(dryRun);
+            return configSync.apply(request.dryRun(), request.allowOutage().orElse(false));
         } catch (IOException e) {
             throw new OperationException(Failures.message(e));
         }

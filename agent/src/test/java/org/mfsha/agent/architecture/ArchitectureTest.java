@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
 import org.mfsha.agent.cluster.rpc.ControlClient;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.runtime.DaemonProcess;
 import org.mfsha.moosefs.files.ChangelogEntry;
@@ -174,8 +175,14 @@ final class ArchitectureTest {
                 .isEmpty();
     }
 
-    @Test
-    void onlyWorkersCreatesThreads() {
+    /** Operators may silence this ID. A failure that can lose data needs an ID of its own. */
+@Test
+void onlyHarmlessFailuresAreReportedAsTaskFailed() {
+assertThat(accesses(access -> isTo(access, ProblemId.class, "TASK_FAILED")).map(JavaAccess::getOriginOwner).filter(owner -> !owner.getPackageName().equals(ProblemId.class.getPackageName())).map(owner -> owner.getSimpleName())).containsOnly("RetryUntilDone", "RegistrationMonitor");
+}
+
+@Test
+void onlyWorkersCreatesThreads() {
         noClasses()
                 .that()
                 .resideInAPackage("org.mfsha.agent..")

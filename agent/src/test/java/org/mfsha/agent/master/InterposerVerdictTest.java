@@ -12,6 +12,8 @@ import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.InterposerVerdict.SelfTest;
 
@@ -55,6 +57,7 @@ final class InterposerVerdictTest {
         assertThat(verdict.failure()).isEmpty();
         verdict.test();
         assertThat(verdict.problem().orElseThrow().message()).contains("port in use");
+        assertThat(verdict.problem()).map(Problem::id).contains(ProblemId.INTERPOSER_UNVERIFIED);
 
         verdict.test();
 

@@ -173,8 +173,9 @@ final class ProblemCollectorTest {
     @Test
     void reportsMasterPortsChangedSinceAgentStart() throws IOException {
         Files.writeString(masterCfg, "MATOCL_LISTEN_PORT = 9521\n");
+Config config = config(List.of());
 
-        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b")), List.of(), Optional.empty()))
+assertThat(new ConfigFileChecks(() -> config, directory).problems())
                 .singleElement()
                 .asString()
                 .contains(

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
 
 final class ThreadFailuresTest {
@@ -49,5 +51,6 @@ final class ThreadFailuresTest {
         assertThat(runs).hasValue(2);
         assertThat(exits).hasValue(0);
         assertThat(failures.problem().orElseThrow().message()).contains("charts", "IllegalStateException");
+        assertThat(failures.problem()).map(Problem::id).contains(ProblemId.INTERNAL_ERROR);
     }
 }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.SegmentedChangelog;
@@ -29,6 +31,7 @@ final class LeaderLogTest {
 
             assertThat(leaderLog.nextVersion()).isEqualTo(22);
             assertThat(leaderLog.problem()).get().asString().contains("before version 20");
+        assertThat(leaderLog.problem()).map(Problem::id).contains(ProblemId.LEADER_LOG_INCOMPLETE);
             leaderLog.dropBefore(19);
             assertThat(leaderLog.problem()).isPresent();
             leaderLog.dropBefore(20);

@@ -16,6 +16,9 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.serving.Leadership.Entry;
 import org.mfsha.agent.serving.Leadership.Kind;
 
@@ -71,7 +74,20 @@ final class LeadershipTest {
         }
     }
 
-    private Leadership start(Kind kind, IntFunction<Optional<Duration>> rounds) {
+    @Test
+void problemsAreListedOnlyUntilTheLeadershipEnds() throws IOException {
+var registry = new ProblemRegistry("m1");
+var reserve = new DiskReserve(List.of(), () -> true, _ -> Optional.empty());
+var leadership = new Leadership(ended, List.of(new Entry("task", Kind.VIRTUAL, reserve)), List.of());
+leadership.register(registry, () -> List.of(ProblemId.TASK_FAILED.local("summary", "remedy")));
+assertThat(registry.list()).map(Problem::id).containsExactly(ProblemId.LEADER_DISK_FULL, ProblemId.TASK_FAILED);
+
+leadership.close();
+
+assertThat(registry.list()).isEmpty();
+}
+
+private Leadership start(Kind kind, IntFunction<Optional<Duration>> rounds) {
         var task = new LeaderTask() {
             private int round;
 

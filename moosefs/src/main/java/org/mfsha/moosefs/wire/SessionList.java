@@ -75,7 +75,7 @@ public record SessionList(List<Session> sessions, Duration pause) {
     }
 
     /** Replaces backticks too, because they mark the commands that a message recommends. */
-    private static String printable(byte[] info) {
+    static String printable(byte[] info) {
         var text = new String(info, 0, Math.min(info.length, MAX_MOUNT_POINT_BYTES), StandardCharsets.UTF_8);
         return Printable.of(text.replace("\0", "")).replace('`', '?');
     }

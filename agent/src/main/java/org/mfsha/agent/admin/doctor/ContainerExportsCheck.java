@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Exports;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.linux.net.HostedNetworks;
 import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.config.ExportTable;
 
 /**
  * Checks that the exports admit MooseFS mounts in this host's containers under both of their source addresses.
@@ -121,6 +121,6 @@ record ContainerExportsCheck(Path file, List<String> entries, List<Inet4Address>
     }
 
     private boolean isAdmitted(InetAddress client) {
-        return Exports.admit(entries, client);
+        return ExportTable.parse(String.join("\n", entries)).hasEntryFor(client);
     }
 }

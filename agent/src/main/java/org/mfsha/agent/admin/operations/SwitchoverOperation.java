@@ -129,7 +129,7 @@ public final class SwitchoverOperation implements RoutedOperation<Api.Switchover
         List<Problem> found = health.disadvantagesOf(successor, self.name());
         if (!found.isEmpty()) {
             throw new OperationException("switchover refused: " + successor + " is degraded: "
-                    + found.getFirst().message() + ". `mfsha switchover --force` proceeds anyway");
+                    + found.getFirst().text() + ". `mfsha switchover --force` proceeds anyway");
         }
     }
 

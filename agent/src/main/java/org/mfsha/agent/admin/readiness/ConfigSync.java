@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,6 +32,7 @@ import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
@@ -45,6 +47,9 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.config.ExportTable;
+import org.mfsha.moosefs.wire.ClientList;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Distributes the MooseFS configuration together with the cluster-wide settings of mfsha, and validates it on this
@@ -59,6 +64,7 @@ public final class ConfigSync {
     public static final Set<String> REQUESTS = Set.of(VALIDATE, INSTALL, FETCH);
 
     private static final int MAX_SHOWN_CHANGES = 100;
+private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final Cluster cluster;
@@ -134,16 +140,22 @@ public final class ConfigSync {
      * Applies this host's configuration files to the cluster.
      *
      * @param dryRun whether only to validate the files, and to return the changes that they would make
+     * @param allowOutage whether the operator accepts that connected mounts lose rights
      * @return a report with one line for each node
      * @throws IOException with a message that states whether anything has changed
      */
-    public String apply(boolean dryRun) throws IOException, InterruptedException {
+    public String apply(boolean dryRun, boolean allowOutage) throws IOException, InterruptedException {
         synchronized (applyLock) {
             Update update = readOperatorFiles();
             ConfigRollout rollout = plan(update.config());
             String changes = validate(update, rollout.recipients());
-            if (dryRun) {
-                return changes;
+            LockoutCheck lockout = checkMounts(update);
+String preview = changes + lockout.report().map(report -> "\n" + report).orElse("");
+if (lockout.refusal().isPresent() && !allowOutage) {
+throw new IOException("nothing was changed:\n" + preview + "\n" + lockout.refusal().get());
+}
+if (dryRun) {
+return preview;
             }
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
             // only their version number.
@@ -158,7 +170,29 @@ public final class ConfigSync {
         }
     }
 
-    private ConfigRollout plan(SharedConfig config) throws IOException {
+    private LockoutCheck checkMounts(Update update) throws IOException {
+SharedConfig installed = store.current();
+String current = store.accounts().numericExports(installed);
+String proposed = update.accounts().numericExports(update.config());
+if (current.equals(proposed) && installed.version() >= health.knownConfigVersion()) {
+return LockoutCheck.PASSED; // A change of other settings must also work while mfsmaster does not reply.
+}
+return LockoutCheck.run(new LockoutRule(ExportTable.parse(current), ExportTable.parse(proposed)), this::listMounts, hasReachableLeader());
+}
+
+private boolean hasReachableLeader() {
+return cluster.view().get().leading().isPresent() || cluster.view().get().leader().flatMap(cluster.peers()::of).filter(LastSeen::isReachable).isPresent();
+}
+
+private ClientList listMounts() throws IOException {
+Config config = cluster.members().config();
+var address = new InetSocketAddress(config.virtualIp().orElseThrow().address(), config.master().ports().clients());
+try (MasterProbe master = MasterProbe.connect(address, QUERY_TIMEOUT)) {
+return master.clients();
+}
+}
+
+private ConfigRollout plan(SharedConfig config) throws IOException {
         ClusterConfig nodes = cluster.members().cluster();
         VoterState voterState = cluster.view().get().voterState();
         return ConfigRollout.plan(

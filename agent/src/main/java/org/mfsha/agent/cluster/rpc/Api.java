@@ -135,8 +135,9 @@ public final class Api {
      * Requests that this host's configuration be applied.
      *
      * @param dryRun whether only to validate it and to report the changes
+     * @param allowOutage whether the operator accepts that connected mounts lose rights
      */
-    public record Apply(boolean dryRun) {}
+    public record Apply(boolean dryRun, Optional<Boolean> allowOutage) {}
 
     /** Requests that the standby skip the changelog entry with this version. */
     public record SkipEntry(long version) {}

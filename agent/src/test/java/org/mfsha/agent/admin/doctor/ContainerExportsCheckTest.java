@@ -25,7 +25,7 @@ final class ContainerExportsCheckTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.77.0.11", "10.77.0.0/24", "10.77.0.0/255.255.0.0", "10.77.0.1-10.77.0.11"})
     void warnsIfOnlyTheHostIsAdmitted(String host) {
-        assertThat(check(host, "172.17.0.3", "172.18.0.0/16", "invalid").findings())
+        assertThat(check(host, "172.17.0.3", "172.18.0.0/16", "0.0.0.0/0", "invalid").findings())
                 .singleElement()
                 .returns(Severity.WARNING, Problem::severity)
                 .extracting(Problem::message)
@@ -34,7 +34,7 @@ final class ContainerExportsCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"*", "0.0.0.0/0", "172.17.0.2", "172.16.0.0/12", "100.0.0.0-200.0.0.0"})
+    @ValueSource(strings = {"*", "0.0.0.0/0.0.0.0", "172.17.0.2", "172.16.0.0/12", "100.0.0.0-200.0.0.0"})
     void acceptsExportsThatAdmitBothAddresses(String container) {
         assertThat(check("10.77.0.0/24", container).findings()).isEmpty();
     }

@@ -125,4 +125,11 @@ final class DoctorReportTest {
 
         assertThat(DoctorReport.of(List.of(ports)).text()).contains("in use by ?[2J?Passed: 5");
     }
+
+@Test
+void worstSeverityCountsAConsequenceThatFollowsItsCause() {
+var report = new DoctorReport(List.of(ProblemId.NODE_UNREACHABLE.local("", ""), ProblemId.NO_HOT_STANDBY.local("", "")), List.of(), List.of());
+
+assertThat(report.worst()).contains(Severity.CRITICAL);
+}
 }

@@ -118,12 +118,12 @@ public final class FindingExamples {
                                 "10.77.0.31", 9422, new MooseVersion(4, 59, 2), true, false, Disks.REGULAR)),
                         List.of(),
                         false),
-                serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD)), false),
+                serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD, "/mnt", "/", false)), false),
                 new ChunkserverAccessCheck(serving(List.of(), List.of(), false), List.of("10.77.0.31:9422")),
                 new MovingPeersCheck(
                         serving(
                                 List.of(new Chunkserver("10.0.0.100", 9422, NEW, true, false, Disks.REGULAR)),
-                                List.of(new Client(1, "10.0.0.100", NEW)),
+                                List.of(new Client(1, "10.0.0.100", NEW, "/mnt", "/", false)),
                                 false),
                         List.of(Inet4Address.ofLiteral("10.0.0.100"))),
                 new SourceAddressCheck(List.of("10.77.0.99")),

@@ -156,9 +156,9 @@ final class MooseFsChecksTest {
         void reportsOlderChunkserversFirstAndThenOlderClients() {
             var master = new MasterInfo(new MooseVersion(4, 60, 0), 7, false);
             var clients = new ClientList(List.of(
-                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
-                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117)),
-                    new Client(1, "10.77.0.42", master.version())));
+                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117), "/mnt", "/", false),
+                    new Client(1, "10.77.0.41", new MooseVersion(3, 0, 117), "/mnt", "/", false),
+                    new Client(1, "10.77.0.42", master.version(), "/mnt", "/", false)));
             var older = new ChunkserverList(
                     List.of(new Chunkserver("10.77.0.31", 9422, VERSION, true, false, Disks.REGULAR)));
             var same = new ChunkserverList(
