@@ -92,7 +92,6 @@ final class UnverifiedChunks implements LeaderTask {
                 : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
                         + "; the leader's log names the files";
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(
-                "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair: " + missing
-                        + " chunks have no valid copy, and " + cause));
+                Problem.CLUSTER, missing + " chunks have no valid copy, and " + cause, "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair"));
     }
 }

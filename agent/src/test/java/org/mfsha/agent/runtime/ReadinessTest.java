@@ -121,7 +121,7 @@ final class ReadinessTest {
     @Test
     void statusReportsNoBlockedClientsIfStrictLeaderCannotHoldReplies() {
         var strict = SynchronousStandbys.Mode.STRICT;
-        List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.problem(""));
+        List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.local("", ""));
 
         assertThat(StatusCollector.withoutSynchronousStandby(strict, List.of()).id())
                 .isEqualTo(ProblemId.CLIENTS_BLOCKED);
@@ -161,9 +161,9 @@ final class ReadinessTest {
     @Test
     void passesOnSharedProblemsAndIsNotDegradedByThem() {
         monitor.share(() -> List.of(
-                ProblemId.AGENT_OUTDATED.problem(""),
-                ProblemId.DISK_FAILED.problem(""),
-                ProblemId.MASTER_BUSY.problem("")));
+                ProblemId.AGENT_OUTDATED.local("", ""),
+                ProblemId.DISK_FAILED.local("", ""),
+                ProblemId.MASTER_BUSY.local("", "")));
 
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 

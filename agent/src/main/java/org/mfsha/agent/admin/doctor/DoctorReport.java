@@ -55,7 +55,7 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
             }
             found.stream()
                     .filter(finding ->
-                            !(check instanceof AgentCheck && own.stream().anyMatch(each -> repeats(finding, each))))
+                            !(check instanceof AgentCheck agent && !agent.concernsAnotherNode(finding) && own.stream().anyMatch(each -> repeats(finding, each))))
                     .forEach(findings::add);
         }
         passed.removeAll(failed); // Several checks can have the same subject.

@@ -107,9 +107,9 @@ final class LeaderProbe {
      */
     Optional<Problem> problem() {
         return reached.filter(found -> found.refutes(silentEndpointsOf(found.leader())))
-                .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem("this node reaches the virtual IP on "
+                .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem(found.leader(), cluster.members().cluster().self().name() + " reaches the virtual IP on "
                         + found.leader()
-                        + ", but a standby does not: open the client and chunkserver ports between the candidates"))
+                        + ", but a standby does not", "open the client and chunkserver ports between the candidates"))
                 .or(failure::problem);
     }
 
@@ -201,7 +201,7 @@ final class LeaderProbe {
         return ProblemId.VIRTUAL_IP_UNREACHABLE.problem(
                 leaderName,
                 reporter + " gets no reply from " + labels
-                        + ", so clients may hang. Open the port in the firewalls of both nodes", "");
+                        + ", so clients may hang", "open the port in the firewalls of both nodes");
     }
 
     private static List<String> labels(List<InetSocketAddress> endpoints) {

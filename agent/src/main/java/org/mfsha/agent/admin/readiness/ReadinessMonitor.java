@@ -219,7 +219,7 @@ public final class ReadinessMonitor implements AutoCloseable {
                     found.add(ProblemId.NODE_UNREACHABLE.problem(
                             peer.name(),
                             self() + " receives no messages from " + peer.name()
-                                    + ", whose vote it may need: open AGENT_PORT between them", ""));
+                                    + ", whose vote it may need", "open AGENT_PORT between them"));
                 }
             }
         }

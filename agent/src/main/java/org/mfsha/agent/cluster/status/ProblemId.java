@@ -178,9 +178,9 @@ public enum ProblemId {
         return new Problem(this, subject, summary, "", remedy);
     }
 
-    /** Only for callers that do not state a subject and a remedy yet. Do not add any. */
-    public Problem problem(String message) {
-        return problem(Problem.CLUSTER, message, "");
+    /** Like {@link #problem(String, String, String)}, with an explanation. */
+    public Problem problem(String subject, String summary, String detail, String remedy) {
+        return new Problem(this, subject, summary, detail, remedy);
     }
 
     /** Returns a problem whose subject is the host that has detected it. */

@@ -8,9 +8,11 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.core.NodeKind;
 import org.mfsha.linux.net.Listeners.Listener;
 
 final class DoctorReportTest {
@@ -125,6 +127,17 @@ final class DoctorReportTest {
 
         assertThat(DoctorReport.of(List.of(ports)).text()).contains("in use by ?[2J?Passed: 5");
     }
+
+@Test
+void ownFindingDoesNotHideTheSameProblemOfAnotherNode() {
+List<String> names = List.of("m1", "m2");
+var status = StatusExamples.of("m1", Optional.of("m1"), "", 1,
+names.stream().map(name -> StatusExamples.node(name, NodeKind.CANDIDATE, Role.STANDBY, true, true, List.of())).toList(),
+names.stream().map(name -> ProblemId.KEY_ROTATION_UNFINISHED.problem(name, "", "")).toList());
+List<Check> checks = List.of(new AgentCheck(Optional.of(status), "", true), new KeyCheck("ab", true, ""));
+
+assertThat(DoctorReport.of(checks).findings()).map(Problem::subject).containsExactly("m2", Problem.THIS_HOST);
+}
 
 @Test
 void worstSeverityCountsAConsequenceThatFollowsItsCause() {
