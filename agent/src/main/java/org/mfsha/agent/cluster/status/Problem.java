@@ -24,7 +24,7 @@ public record Problem(ProblemId id, String subject, String summary, String detai
     /** Sanitizes the texts, which can quote names that other users have chosen. */
     public Problem {
         subject = Printable.of(subject);
-        summary = Printable.of(summary.replace('\n', ' '));
+        summary = Printable.of(summary);
         detail = Printable.lines(detail);
         remedy = Printable.of(remedy);
     }

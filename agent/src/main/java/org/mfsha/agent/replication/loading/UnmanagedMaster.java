@@ -247,7 +247,7 @@ public final class UnmanagedMaster {
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(
-                    ProblemId.CHECK_FAILED.local("could not check the unmanaged mfsmaster", Failures.message(e), "run `mfsha doctor` as root"));
+                    ProblemId.CHECK_FAILED.local("could not check the unmanaged mfsmaster", Failures.message(e), "correct that before you adopt it"));
         }
     }
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.TestOwnership;
 import org.mfsha.core.history.Lineage;
@@ -58,6 +59,7 @@ class PrunerTest {
         assertThat(isRestorable(200)).isTrue();
         assertThat(archive.read().segments()).hasSize(2);
         assertThat(problems).singleElement().asString().contains("exceeds ARCHIVE_MAX_SIZE");
+        assertThat(problems).map(Problem::id).containsExactly(ProblemId.ARCHIVE_TOO_LARGE);
     }
 
     @Test

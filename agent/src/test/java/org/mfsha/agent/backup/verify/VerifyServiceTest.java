@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.Verification.Result;
 import org.mfsha.agent.cluster.transport.Await;
@@ -93,8 +94,9 @@ class VerifyServiceTest {
             assertThat(markedCorrupt).containsExactly(REPLICA_DIR);
             assertThat(service.problems())
                     .singleElement()
+                    .extracting(Problem::message)
                     .asString()
-                    .contains("summary; section EDGE: 1 record differs. The replica was quarantined")
+                    .contains("summary: section EDGE: 1 record differs. The replica was quarantined")
                     .doesNotContain("secret");
 
             service.await(service.trigger(), TIMEOUT);
@@ -115,8 +117,9 @@ class VerifyServiceTest {
             assertThat(markedCorrupt).isEmpty();
             assertThat(service.problems())
                     .singleElement()
+                    .extracting(Problem::message)
                     .asString()
-                    .contains("could not verify this node's replica: summary");
+                    .contains("could not verify its replica: summary");
         }
     }
 
@@ -130,6 +133,7 @@ class VerifyServiceTest {
             Await.until("a problem", () -> !service.problems().isEmpty());
             assertThat(service.problems())
                     .singleElement()
+                    .extracting(Problem::message)
                     .asString()
                     .contains("has not been verified for 0 h: summary");
 
