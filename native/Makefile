@@ -11,7 +11,8 @@ OUT := ../build/native
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/libmfsha-interposer.so \
     $(OUT)/liblab-faults.so $(OUT)/lab-slow-link
 
-$(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h)
+$(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h) \
+    interposer/local_address.h
 $(OUT)/mfsha-hook-client: hook-client/main.c hook-client/config.c hook-client/control.c hook-client/hook_client.h
 
 # Loaded by the agent.

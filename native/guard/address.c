@@ -147,18 +147,6 @@ int address_add(struct address *address) {
     return result;
 }
 
-/* Only a local address can be bound, because the agent refuses to start if ip_nonlocal_bind is enabled. */
-int address_check(struct in_addr ip) {
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return errno;
-    }
-    struct sockaddr_in name = {.sin_family = AF_INET, .sin_addr = ip};
-    int error = bind(fd, (struct sockaddr *) &name, sizeof name) == 0 ? 0 : errno;
-    close(fd);
-    return error;
-}
-
 static int remove_copies(struct address *address, const struct virtual_ip *virtual_ip) {
     int error = 0;
     for (int i = 0; i < MAX_COPIES && error == 0; i++) {

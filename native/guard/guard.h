@@ -54,8 +54,6 @@ int address_promote_secondaries(const struct address *address);
  * means that nothing had to be added. A failure never leaves only some of them on the host.
  */
 int address_add(struct address *address);
-/* Returns 0 if the address is configured on this host, otherwise an errno. */
-int address_check(struct in_addr ip);
 /*
  * Removes the virtual IP, regardless of its prefix length. Returns 0 if it is known to be absent, otherwise an errno.
  */

@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "../interposer/local_address.h"
 #include "guard.h"
 
 #include <errno.h>
@@ -134,10 +135,10 @@ static bool acquire_address(struct guard *guard, int64_t lease) {
         return false;
     }
     guard->has_served = true;
-    int error = address_check(guard->address.node_ip);
+    int error = check_local_address(guard->address.node_ip);
     if (error == 0) {
         struct in_addr virtual_ip = guard->address.virtual_ips[0].ip;
-        error = guard->external ? address_check(virtual_ip) : address_add(&guard->address);
+        error = guard->external ? check_local_address(virtual_ip) : address_add(&guard->address);
     }
     if (error != 0 && error != EEXIST) {
         arm_lease(guard, 0);
@@ -170,7 +171,7 @@ static void restore_address(struct guard *guard) {
     if (!guard->serving) {
         return;
     }
-    int error = address_check(guard->address.node_ip);
+    int error = check_local_address(guard->address.node_ip);
     if (error == 0) {
         error = guard->external ? EEXIST : address_add(&guard->address);
     }

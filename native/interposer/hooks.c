@@ -5,6 +5,7 @@
  */
 #undef _FORTIFY_SOURCE /* With this macro, the headers would define some of these functions. */
 #include "interposer.h"
+#include "local_address.h"
 
 #include <netinet/in.h>
 #include <pthread.h>
@@ -41,6 +42,20 @@ __attribute__((constructor)) static void activate(void) {
 
 static struct connection *connection_of(int fd) {
     return active ? connection_find(fd) : NULL;
+}
+
+/*
+ * A standby whose gate has failed must exit because it lacks the virtual IP, even if net.ipv4.ip_nonlocal_bind is set.
+ * It would otherwise write entries of its own into the replica.
+ */
+EXPORTED int bind(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
+    const struct sockaddr_in *name = address.__sockaddr_in__;
+    if (active && length >= sizeof *name && name->sin_family == AF_INET
+        && check_local_address(name->sin_addr) == EADDRNOTAVAIL) {
+        errno = EADDRNOTAVAIL;
+        return -1;
+    }
+    return (int) syscall(SYS_bind, (long) fd, name, (long) length);
 }
 
 /* mfsmaster listens for metaloggers, chunkservers and clients, in this order (init.h, 3.0.117 to 4.59.2). */

@@ -109,16 +109,6 @@ public final class InterfaceAddresses {
         return Stream.concat(withAddress.stream(), others.stream()).distinct().toList();
     }
 
-    /**
-     * Returns whether programs may bind to an address that this host does not have (net.ipv4.ip_nonlocal_bind). The
-     * setting must be off, so that a standby's mfsmaster cannot bind to the virtual IP if the gate fails.
-     */
-    public static boolean nonlocalBindAllowed() throws IOException {
-        return !Files.readString(Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind"))
-                .strip()
-                .equals("0");
-    }
-
     private static Optional<NetworkInterface> find(String interfaceName) throws IOException {
         return Optional.ofNullable(NetworkInterface.getByName(interfaceName));
     }

@@ -3,6 +3,7 @@ package org.mfsha.linux.guard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.linux.Await;
@@ -12,6 +13,12 @@ import org.mfsha.linux.Network;
 @Tag("moosefs")
 class GuardAddressIT extends GuardFixture {
     private static final String NODE_ADDRESS = "10.0.0.1";
+
+    /** With this setting, a successful bind does not show that the host has an address. */
+    @BeforeEach
+    void allowNonlocalBind() throws Exception {
+        Network.run("ip", "netns", "exec", network.server(), "sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
+    }
 
     @Test
     void restoresVirtualIpAfterExternalRemoval() throws Exception {

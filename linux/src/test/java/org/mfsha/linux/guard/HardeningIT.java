@@ -44,6 +44,7 @@ class HardeningIT {
     void interposerExportsOnlyTheFunctionsThatItReplaces() throws Exception {
         assertThat(findAll("(?:GLOBAL|WEAK) +\\w+ +\\d+ (\\w+)", readelf(INTERPOSER, "--dyn-syms")))
                 .containsExactlyInAnyOrder(
+                        "bind",
                         "listen",
                         "gettimeofday",
                         "time",

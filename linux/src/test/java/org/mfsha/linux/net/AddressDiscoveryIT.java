@@ -86,6 +86,5 @@ class AddressDiscoveryIT extends ConnectionFixture {
         assertThat(Namespace.call(network.client(), () -> InterfaceAddresses.has("e0", virtualIp)))
                 .isFalse();
         assertThat(onServer(() -> InterfaceAddresses.has("nowhere", virtualIp))).isFalse();
-        assertThat(InterfaceAddresses.nonlocalBindAllowed()).isFalse();
     }
 }

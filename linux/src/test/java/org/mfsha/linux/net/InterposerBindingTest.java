@@ -142,4 +142,23 @@ class InterposerBindingTest {
                 .isThrownBy(() -> interposer.connectAs(Inet4Address.ofLiteral("10.0.0.1")))
                 .withMessageContaining("has not loaded");
     }
+
+    /** IP_FREEBIND has the effect of net.ipv4.ip_nonlocal_bind on one socket, and needs no privilege (ip(7)). */
+    @Test
+    void refusesToBindAnAddressThatTheHostLacksEvenIfTheKernelWould() throws Exception {
+        process = builder.command("python3", "-c", """
+                import errno, socket
+                IP_FREEBIND = 15
+                for address in "0.0.0.0", "127.0.0.1", "203.0.113.77":
+                    listener = socket.socket()
+                    listener.setsockopt(socket.SOL_IP, IP_FREEBIND, 1)
+                    try:
+                        listener.bind((address, 0))
+                        print("bound")
+                    except OSError as error:
+                        print(errno.errorcode[error.errno])
+                """).start();
+
+        assertThat(process.inputReader().lines()).containsExactly("bound", "bound", "EADDRNOTAVAIL");
+    }
 }

@@ -122,7 +122,7 @@ public final class HostChecks {
     /** Collects the checks that apply only to candidates. */
     private void collectCandidateChecks() {
         Path cfg = config.master().cfg();
-        tryCheck("kernel", () -> KernelCheck.ofThisHost());
+        checks.add(KernelCheck.ofThisHost());
         checks.add(MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress()));
         tryCheck("exports", () -> ExportsCheck.of(cfg));
         if (!agentState.isRunning()) { // Otherwise ClusterChecks covers the versions of all candidates.

@@ -1,24 +1,18 @@
 package org.mfsha.agent.admin.doctor;
 
-import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.linux.net.InterfaceAddresses;
 
 /**
- * Checks the kernel features and settings that a candidate requires. The agent does not start if any finding is
- * critical.
+ * Checks the kernel features that a candidate requires. The agent does not start if there is any finding.
  *
- * @param nonlocalBind whether programs may bind to addresses that are not assigned to this host
  * @param missing the features that this host lacks, with the error of each probe
  */
-public record KernelCheck(boolean nonlocalBind, Map<KernelFeature, String> missing) implements Check {
+public record KernelCheck(Map<KernelFeature, String> missing) implements Check {
     /** Probes the kernel of this host. */
-    public static KernelCheck ofThisHost() throws IOException {
-        return new KernelCheck(InterfaceAddresses.nonlocalBindAllowed(), KernelFeature.missing(KernelFeature::probe));
+    public static KernelCheck ofThisHost() {
+        return new KernelCheck(KernelFeature.missing(KernelFeature::probe));
     }
 
     @Override
@@ -28,15 +22,8 @@ public record KernelCheck(boolean nonlocalBind, Map<KernelFeature, String> missi
 
     @Override
     public List<Problem> findings() {
-        List<Problem> findings = new ArrayList<>();
-        if (nonlocalBind) {
-            findings.add(ProblemId.NONLOCAL_BIND.local(
-                    "net.ipv4.ip_nonlocal_bind is 1 on this host",
-                    "mfsmaster could listen on the virtual IP while this host does not hold it",
-                    "run `sysctl -w net.ipv4.ip_nonlocal_bind=0`, and check "
-                            + "/etc/sysctl.d for a file that enables the setting"));
-        }
-        missing.forEach((feature, error) -> findings.add(feature.finding(error)));
-        return List.copyOf(findings);
+        return missing.entrySet().stream()
+                .map(entry -> entry.getKey().finding(entry.getValue()))
+                .toList();
     }
 }

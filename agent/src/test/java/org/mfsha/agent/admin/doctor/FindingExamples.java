@@ -86,7 +86,6 @@ public final class FindingExamples {
                 new InterposerCheck(Optional.of(new InterposerProbe.Failure("CAUSE", "REMEDY"))),
                 new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max"))),
                 new KernelCheck(
-                        true,
                         new TreeMap<>(Stream.of(KernelFeature.values())
                                 .collect(Collectors.toMap(feature -> feature, _ -> "REASON")))),
                 new MasterConfigCheck(CFG, MasterPorts.DEFAULT, NODE_ADDRESS, Optional.empty(), "Permission denied"),

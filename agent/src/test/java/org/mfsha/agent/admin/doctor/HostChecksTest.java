@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -28,16 +27,8 @@ final class HostChecksTest {
     @Nested
     final class Kernel {
         @Test
-        void acceptsKernelWithAllFeaturesAndNonlocalBindDisabled() {
+        void acceptsKernelWithAllFeatures() {
             assertThat(withFailingProbes().findings()).isEmpty();
-        }
-
-        @Test
-        void nonlocalBindIsCritical() {
-            Problem finding = onlyFinding(new KernelCheck(true, Map.of()));
-
-            assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
-            assertThat(finding.message()).contains("sysctl -w net.ipv4.ip_nonlocal_bind=0");
         }
 
         @ParameterizedTest
@@ -55,7 +46,7 @@ final class HostChecksTest {
         }
 
         private static KernelCheck withFailingProbes(KernelFeature... failing) {
-            return new KernelCheck(false, KernelFeature.missing(feature -> {
+            return new KernelCheck(KernelFeature.missing(feature -> {
                 if (List.of(failing).contains(feature)) {
                     throw new IOException("first error\nfollow-up error");
                 }
