@@ -53,14 +53,13 @@ public final class MasterProgram {
     }
 
     /**
-     * Returns the first line that {@code mfsmaster -v} prints, or an empty string if it prints nothing.
+     * Returns the first line that {@code mfsmaster -v} prints, or an empty string if it prints nothing. Its standard
+     * error is not part of the result, because the dynamic loader writes warnings to it.
      *
      * @throws IOException if the command fails or times out, which may be temporary
      */
     public static String version(Path program) throws IOException {
-        Process process = new ProcessBuilder(program.toString(), "-v")
-                .redirectErrorStream(true)
-                .start();
+        Process process = new ProcessBuilder(program.toString(), "-v").start();
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
@@ -69,7 +68,8 @@ public final class MasterProgram {
             // The output is one line and fits into the pipe, so the process can exit before it is read.
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
             if (process.exitValue() != 0) {
-                throw new IOException("`" + program + " -v` failed: " + output.strip());
+                String errors = new String(process.getErrorStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+                throw new IOException("`" + program + " -v` failed: " + (output + errors).strip());
             }
             return output.strip().lines().findFirst().orElse("");
         } catch (InterruptedException e) {
