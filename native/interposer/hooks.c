@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <sys/time.h>
 
-#define EXPORTED __attribute__((visibility("default")))
-
 /* The second name under which glibc exports fopen. */
 extern FILE *_IO_fopen(const char *name, const char *mode);
 

@@ -14,6 +14,7 @@
  * chunkserver.c   defers single messages to a chunkserver until the agent releases them
  * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
+ * system_log.c    sends mfsmaster's messages to the system log, unless that is blocked
  *
  * The library runs only on mfsmaster's single thread, and all its memory is static. It makes system calls directly,
  * because dlsym would bind it to the version of the build host's C library.
@@ -37,6 +38,9 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+/* Marks a function that replaces one of the C library. */
+#define EXPORTED __attribute__((visibility("default")))
 
 /* mfsmaster limits its descriptors to this number (MFSMAXFILES in mfsmaster/Makefile.am, 3.0.117 to 4.59.2). */
 #define MAX_DESCRIPTORS 16384

@@ -44,6 +44,9 @@ class HardeningIT {
     void interposerExportsOnlyTheFunctionsThatItReplaces() throws Exception {
         assertThat(findAll("(?:GLOBAL|WEAK) +\\w+ +\\d+ (\\w+)", readelf(INTERPOSER, "--dyn-syms")))
                 .containsExactlyInAnyOrder(
+                        "openlog",
+                        "syslog",
+                        "__syslog_chk",
                         "bind",
                         "listen",
                         "gettimeofday",
