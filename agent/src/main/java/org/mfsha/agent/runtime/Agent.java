@@ -342,6 +342,10 @@ public final class Agent implements AutoCloseable {
         registry.registerSingle(upgradeDetector::problem);
     }
 
+    ProblemRegistry problems() {
+        return cluster.problems();
+    }
+
     /** Waits until a fatal error requires the agent to exit. */
     public void awaitFailure() throws InterruptedException {
         failed.await();

@@ -29,10 +29,12 @@ public final class DaemonProcess implements Daemon {
 
     @Override
     public int run(Config config) {
-        Logging.install(config.value(Key.LOG_LEVEL));
+        LogWriter log = Logging.install(config.value(Key.LOG_LEVEL));
         try (Agent agent = startAgent(config)) {
-            Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> close(agent)));
+            agent.problems().registerSingle(log::problem);
+            Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> close(agent, log)));
             agent.awaitFailure();
+            log.flush();
             // After a fatal error, exit without an orderly shutdown; the guard stops mfsmaster.
             Runtime.getRuntime().halt(ExitStatus.FAILED);
             return ExitStatus.FAILED;
@@ -42,6 +44,8 @@ public final class DaemonProcess implements Daemon {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitStatus.FAILED;
+        } finally {
+            log.flush();
         }
     }
 
@@ -82,11 +86,13 @@ public final class DaemonProcess implements Daemon {
         JitWarmup.run(elections);
     }
 
-    private static void close(Agent agent) throws InterruptedException {
+    private static void close(Agent agent, LogWriter log) throws InterruptedException {
         try {
             agent.close();
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not shut down the agent cleanly", e);
+        } finally {
+            log.flush();
         }
     }
 }

@@ -1,12 +1,15 @@
 package org.mfsha.agent.runtime;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.logging.ConsoleHandler;
 import java.util.logging.Formatter;
 import java.util.logging.Handler;
 import java.util.logging.Level;
@@ -27,6 +30,8 @@ final class Logging extends Formatter {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSZ", Locale.ROOT)
             .withZone(ZoneId.systemDefault());
+
+    private static final Duration BLOCKED_AFTER = Duration.ofSeconds(10);
 
     private final boolean journal;
 
@@ -56,17 +61,21 @@ final class Logging extends Formatter {
 
     /**
      * Replaces the default handler. systemd sets JOURNAL_STREAM if the output goes to the journal (systemd.exec(5)).
+     *
+     * @return the new handler, which the caller must flush before the process exits
      */
-    static void install(System.Logger.Level level) {
-        var handler = new ConsoleHandler();
-        handler.setLevel(Level.ALL);
-        handler.setFormatter(new Logging(System.getenv("JOURNAL_STREAM") != null));
+    static LogWriter install(System.Logger.Level level) {
+        var format = new Logging(System.getenv("JOURNAL_STREAM") != null);
+        // A separate stream, because a blocked write would hold the lock of System.err.
+        var out = new PrintStream(new FileOutputStream(FileDescriptor.err), false, System.err.charset());
+        LogWriter handler = LogWriter.start(out, format, BLOCKED_AFTER);
         LogManager.getLogManager().reset();
         LogManager.getLogManager().addLogger(PROJECT);
         Logger.getLogger("").addHandler(handler);
         PROJECT.addHandler(handler);
         PROJECT.setUseParentHandlers(false);
         setLevel(level);
+        return handler;
     }
 
     static void setLevel(System.Logger.Level level) {

@@ -255,6 +255,8 @@ void onlyWorkersCreatesThreads() {
                         .map(access -> access.getOriginOwner().getSimpleName() + "."
                                 + access.getOrigin().getName()))
                 .containsOnly(
+                        // Writes to the standard error.
+                        "Logging.install",
                         // These write to /proc.
                         "OfflineRestore.raiseOomScore",
                         "ProcessProtection.avoidOomKiller",

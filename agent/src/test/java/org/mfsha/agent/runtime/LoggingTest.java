@@ -52,11 +52,12 @@ final class LoggingTest {
         private LogsAtShutdown() {}
 
         public static void main(String[] arguments) {
-            Logging.install(System.Logger.Level.DEBUG);
+            LogWriter writer = Logging.install(System.Logger.Level.DEBUG);
             System.Logger log = System.getLogger(Agent.class.getName());
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
                 LogManager.getLogManager().reset(); // The log manager's own hook does this, at an unknown time.
                 log.log(System.Logger.Level.DEBUG, "shutting down");
+                writer.flush();
             }));
         }
     }
