@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.replica.StepDownPolicy.Write;
@@ -22,6 +23,9 @@ public final class DiskProbe {
     private static final Logger LOG = System.getLogger(DiskProbe.class.getName());
 
     private final Path file;
+
+    /** A platform thread, because a blocked write would occupy one of the few carriers of virtual threads. */
+    private final Executor writer = Workers.scheduler("disk-probe");
 
     @GuardedBy("this")
     private CompletableFuture<Write> latest = CompletableFuture.completedFuture(Write.SUCCEEDED);
@@ -38,8 +42,7 @@ public final class DiskProbe {
     /** Starts a write unless one is in progress, and returns its outcome, which is never {@link Write#BLOCKED}. */
     synchronized CompletableFuture<Write> start() {
         if (latest.isDone()) {
-            // A platform thread, because a blocked write would occupy one of the few carriers of virtual threads.
-            latest = CompletableFuture.supplyAsync(this::write, task -> Workers.start("disk-probe", task::run));
+            latest = CompletableFuture.supplyAsync(this::write, writer);
         }
         return latest.copy();
     }

@@ -138,7 +138,7 @@ public final class MessageDispatcher implements Consumer<Received> {
                     health.voters().accept(from.name(), report);
                     if (report.established() && incarnations.raise(from.name(), received.incarnation())) {
                         // A slow disk must not delay the renewals of the lease.
-                        Workers.start("mfsha-peer-sessions", incarnations::save);
+                        Workers.startWhenPossible("mfsha-peer-sessions", incarnations::save);
                     }
                     deletions.ifPresent(record -> record.reported(from.name(), report.recordsDeletions()));
                 }

@@ -263,7 +263,7 @@ reason,
                     if (error instanceof TimeoutException) {
                         LOG.log(Level.WARNING, "the guard is late to suspend mfsmaster; the agent does it instead");
                         // If mfsmaster has been resumed by then, the guard adds the address again.
-                        Workers.start("remove-virtual-ip", this::removeVirtualIp);
+                        Workers.startWhenPossible("remove-virtual-ip", this::removeVirtualIp);
                     }
                     return null;
                 });

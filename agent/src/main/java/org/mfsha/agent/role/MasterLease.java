@@ -158,7 +158,11 @@ public final class MasterLease {
     public void killHungMaster(String reason) {
         LOG.log(Level.ERROR, "killing mfsmaster because it is hung: {0}", reason);
         // The guard may hang too, and would then ignore its command "kill". close() ends it in either case.
-        process.ifPresent(master -> Workers.start("kill-mfsmaster", master::close));
+        process.ifPresent(master -> {
+            if (!Workers.startWhenPossible("kill-mfsmaster", master::close)) {
+                master.kill();
+            }
+        });
     }
 
     /** Ends the leadership, and immediately kills the serving mfsmaster and removes the virtual IP. */

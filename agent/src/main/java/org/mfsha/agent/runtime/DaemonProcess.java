@@ -14,6 +14,7 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.workers.SharedThreads;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessProtection;
 
@@ -54,6 +55,7 @@ public final class DaemonProcess implements Daemon {
         for (String failure : ProcessProtection.apply()) {
             LOG.log(Level.WARNING, "continuing without full process protection: {0}", failure);
         }
+        SharedThreads.start();
         checkHost(config);
         return Agent.start(config);
     }

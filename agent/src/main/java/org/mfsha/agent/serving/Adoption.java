@@ -147,7 +147,7 @@ public final class Adoption {
         phases.endPhase("kill-unmanaged-master");
         LOG.log(Level.INFO, "killed the unmanaged mfsmaster (pid {0}) to take over from it", master.pid());
         // Use a platform thread: waiting for a process would pin the carrier of a virtual thread.
-        Workers.start("unmanaged-master-exit", () -> awaitExit(unit));
+        Workers.startWhenPossible("unmanaged-master-exit", () -> awaitExit(unit));
         return blockedThroughout ? new Result(true) : Result.NOT_DRAINED;
     }
 

@@ -44,7 +44,7 @@ public final class ReplayBarrier {
                 return in.readBoolean();
             }
         });
-        Workers.start(REQUEST, task::run);
+        Workers.startWhenPossible(REQUEST, task::run);
         try {
             return task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

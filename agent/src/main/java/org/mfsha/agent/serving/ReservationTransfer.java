@@ -106,7 +106,7 @@ public final class ReservationTransfer {
                 return AppendReservations.readFrom(in);
             }
         });
-        Workers.start("fetch-reservations", task::run);
+        Workers.startWhenPossible("fetch-reservations", task::run);
         return task;
     }
 

@@ -69,7 +69,7 @@ final class StandbyWatch implements LeaderTask {
         sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
         for (NodeId standby : candidates) {
             if (sync.needsAcks() && subscribed.add(standby)) {
-                Workers.start("acks-" + standby, () -> keepSubscribed(standby));
+                Workers.startWhenPossible("acks-" + standby, () -> keepSubscribed(standby));
             }
         }
         return Optional.of(CHECK_INTERVAL);

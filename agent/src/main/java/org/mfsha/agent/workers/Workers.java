@@ -4,11 +4,14 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.mfsha.linux.ProcessProtection;
 
 /**
@@ -24,6 +27,10 @@ import org.mfsha.linux.ProcessProtection;
  *       similar input, so terminating the agent could stop them all.
  *   <li>A virtual thread runs a single piece of work, such as a request. Its failure is reported as a problem.
  * </ul>
+ *
+ * <p>The host can refuse a new thread at any time, which Java signals with an {@link OutOfMemoryError}. {@link #start}
+ * throws it, so that a takeover does not continue without an essential task. A running leader must survive it, and
+ * therefore uses {@link #startWhenPossible}, a virtual thread, or an executor that already has its thread.
  *
  * <p>An executor stores the exception of a task in its future instead. A task whose future is not read must therefore
  * handle its exceptions, or be started with {@link #repeat}.
@@ -73,11 +80,14 @@ public final class Workers {
     private static final Duration FIRST_RESTART_DELAY = Duration.ofSeconds(1);
     private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(1);
 
+    /** Runs a task after a delay, directly on the JDK's timer thread; see {@link SharedThreads}. */
+    private static final Executor RETRY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+
     private Workers() {}
 
     /** Starts a platform thread that runs a task until it returns, and restarts it with a backoff if it fails. */
-    public static Thread startOptional(String name, Priority priority, Task task) {
-        return start(name, priority, () -> {
+    public static void startOptional(String name, Priority priority, Task task) {
+        startWhenPossible(name, priority, () -> {
             for (long millis = FIRST_RESTART_DELAY.toMillis();
                     !runOptional(task::runUntilInterrupted);
                     millis = Math.min(2 * millis, MAX_RESTART_DELAY.toMillis())) {
@@ -87,15 +97,15 @@ public final class Workers {
     }
 
     /**
-     * Runs an optional task once, and returns whether it succeeded. An exception, a stack overflow or a linkage error
-     * is reported as a failure of the task. Other errors, such as a lack of memory, are thrown, because they concern
-     * the whole agent.
+     * Runs an optional task once, and returns whether it succeeded. An exception, a stack overflow, a linkage error or
+     * a refused thread is reported as a failure of the task. A full heap terminates the JVM instead
+     * ({@code -XX:+ExitOnOutOfMemoryError}).
      */
     public static boolean runOptional(Runnable task) {
         try {
             task.run();
             return true;
-        } catch (RuntimeException | StackOverflowError | LinkageError e) {
+        } catch (RuntimeException | StackOverflowError | LinkageError | OutOfMemoryError e) {
             Thread thread = Thread.currentThread();
             thread.getUncaughtExceptionHandler().uncaughtException(thread, new OptionalTaskFailure(e));
             return false;
@@ -114,14 +124,54 @@ public final class Workers {
         return thread;
     }
 
+    /**
+     * Starts a platform thread now, or as soon as the host permits it. Does not block.
+     *
+     * @return whether the thread was started now
+     */
+    public static boolean startWhenPossible(String name, Task task) {
+        return startWhenPossible(name, Priority.INHERITED, task);
+    }
+
+    private static boolean startWhenPossible(String name, Priority priority, Task task) {
+        return startOrRetry(name, Level.WARNING, () -> start(name, priority, task));
+    }
+
+    private static boolean startOrRetry(String name, Level level, Runnable start) {
+        try {
+            start.run();
+            return true;
+        } catch (OutOfMemoryError e) {
+            LOG.log(level, "could not start thread {0}; retrying: {1}", name, e.getMessage());
+            RETRY.execute(() -> startOrRetry(name, Level.TRACE, start));
+            return false;
+        }
+    }
+
     /** Creates a platform thread without starting it. */
     public static Thread unstarted(String name, Task task) {
         return factory(name, Priority.INHERITED).newThread(task::runUntilInterrupted);
     }
 
-    /** Starts a virtual thread. */
+    /**
+     * Starts a virtual thread. If the JDK needs a further carrier thread and the host refuses it, the task runs later,
+     * and the returned thread has already ended.
+     */
     public static Thread startVirtual(String name, Task task) {
-        return Thread.ofVirtual().name(name).start(task::runUntilInterrupted);
+        var claimed = new AtomicBoolean(); // Another carrier may run a thread although its start has failed.
+        Runnable once = () -> {
+            if (!claimed.getAndSet(true)) {
+                task.runUntilInterrupted();
+            }
+        };
+        Thread.Builder builder = Thread.ofVirtual().name(name);
+        Thread thread = builder.unstarted(once);
+        try {
+            thread.start();
+        } catch (OutOfMemoryError _) {
+            startOrRetry(name, Level.WARNING, () -> builder.start(once));
+        }
+        return thread;
     }
 
     /**
@@ -156,7 +206,7 @@ public final class Workers {
         };
     }
 
-    /** Creates an executor with one platform thread, which starts when the first task is scheduled. */
+    /** Creates an executor with one platform thread, which starts now, so that no later task can lack it. */
     public static ScheduledThreadPoolExecutor scheduler(String name) {
         return scheduler(name, Priority.INHERITED);
     }
@@ -165,6 +215,7 @@ public final class Workers {
     public static ScheduledThreadPoolExecutor scheduler(String name, Priority priority) {
         var executor = new ScheduledThreadPoolExecutor(1, factory(name, priority));
         executor.setRemoveOnCancelPolicy(true); // Most timeouts are cancelled long before they are due.
+        executor.prestartCoreThread();
         return executor;
     }
 

@@ -2,11 +2,11 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.workers.Workers;
 
 final class ThreadFailuresTest {
@@ -40,15 +40,14 @@ final class ThreadFailuresTest {
     @Test
     void optionalTaskIsReportedAndRestarted() throws InterruptedException {
         var runs = new AtomicInteger();
-        Thread thread = Workers.startOptional("charts", Workers.Priority.INHERITED, () -> {
+        Workers.startOptional("charts", Workers.Priority.INHERITED, () -> {
             Thread.currentThread().setUncaughtExceptionHandler(failures);
             if (runs.incrementAndGet() == 1) {
                 throw new IllegalStateException("expected by the test");
             }
         });
 
-        assertThat(thread.join(Duration.ofMinutes(1))).isTrue();
-        assertThat(runs).hasValue(2);
+        Await.until("the second run", () -> runs.get() == 2);
         assertThat(exits).hasValue(0);
         assertThat(failures.problem().orElseThrow().message()).contains("charts", "IllegalStateException");
         assertThat(failures.problem()).map(Problem::id).contains(ProblemId.INTERNAL_ERROR);

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.mfsha.linux.Errno;
@@ -92,16 +93,23 @@ final class Nft {
     private static String run(String input, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("nft"));
         command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        // Killing the process closes its output, so the timeout also applies to the read below.
-        var exit = process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Process process;
+        try {
+            process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        } catch (OutOfMemoryError e) {
+            throw new IOException("could not start a thread to wait for nft: " + e.getMessage(), e);
+        }
+        // Killing the process closes its output, so the timeout also applies to the read below. Process.onExit would
+        // need a further thread, which the host may refuse.
+        var exit = new CompletableFuture<Process>().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         var _ = exit.exceptionally(_ -> process.destroyForcibly());
         try (var stdout = process.getInputStream()) {
             try (var stdin = process.getOutputStream()) {
                 stdin.write(input.getBytes(StandardCharsets.UTF_8));
             }
             String output = new String(stdout.readAllBytes(), StandardCharsets.UTF_8);
-            int code = process.onExit().join().exitValue();
+            int code = awaitExit(process);
+            exit.complete(process);
             if (code != 0 && exit.isCompletedExceptionally()) {
                 throw new IOException("nft did not finish within " + TIMEOUT.toSeconds()
                         + " s and was killed: check whether this host is overloaded");
@@ -110,6 +118,17 @@ final class Nft {
                 throw new IOException("nft exited with status " + code + ": " + output.strip());
             }
             return output;
+        }
+    }
+
+    /** Defers an interrupt, because the caller must learn whether the transaction was applied. */
+    private static int awaitExit(Process process) {
+        try {
+            return process.waitFor();
+        } catch (InterruptedException _) {
+            int code = awaitExit(process);
+            Thread.currentThread().interrupt();
+            return code;
         }
     }
 }

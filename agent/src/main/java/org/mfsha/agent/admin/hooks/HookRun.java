@@ -85,7 +85,7 @@ final class HookRun {
             return inTime
                     ? failure(process.exitValue(), output.lastLine())
                     : Optional.of("timed out after " + timeout.toSeconds() + " s");
-        } catch (IOException e) {
+        } catch (IOException | OutOfMemoryError e) { // The host has refused a process or a thread.
             return Optional.of("could not be started: " + e.getMessage());
         }
     }

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -50,6 +50,10 @@ import org.mfsha.agent.workers.Workers;
 public final class WebServer implements AutoCloseable {
     private static final Logger LOG = System.getLogger(WebServer.class.getName());
     private static final int BACKLOG = 64;
+
+    /** These threads answer the health checks while the host refuses new threads. */
+    private static final int PERMANENT_THREADS = 2;
+
     private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
     private static final int HISTORY_INTERVAL_SECONDS = 2;
     /** Browsers omit this port from a page's origin. */
@@ -186,25 +190,37 @@ public final class WebServer implements AutoCloseable {
 
     private void listen(InetSocketAddress address) throws IOException {
         try (ServerSocket server = bind(address);
-                ExecutorService workers = new ThreadPoolExecutor(
-                        0,
+                var workers = new ThreadPoolExecutor(
+                        PERMANENT_THREADS,
                         Integer.MAX_VALUE, // One thread per connection.
                         THREAD_KEEP_ALIVE_SECONDS,
                         TimeUnit.SECONDS,
                         new SynchronousQueue<>(),
                         Workers.factory("http", Workers.Priority.INHERITED))) {
             problems = List.of();
+            workers.prestartAllCoreThreads();
             listening = Optional.of(server);
             while (closed.getCount() > 0) {
                 Socket socket = server.accept();
                 if (admit(socket)) {
-                    workers.execute(() -> serve(socket));
+                    dispatch(socket, workers);
                 } else {
                     socket.close();
                 }
             }
         } finally {
             listening = Optional.empty();
+        }
+    }
+
+    /** Closes the connection if all threads are busy, and the host refuses a further one. */
+    private void dispatch(Socket socket, Executor workers) throws IOException {
+        try {
+            workers.execute(() -> serve(socket));
+        } catch (OutOfMemoryError e) {
+            LOG.log(Level.DEBUG, "no thread for the HTTP connection from {0}: {1}", socket.getInetAddress(), e);
+            release(socket);
+            socket.close();
         }
     }
 

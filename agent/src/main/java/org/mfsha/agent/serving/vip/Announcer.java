@@ -111,7 +111,8 @@ final class Announcer {
                 stale(connections).size());
         Workers.startVirtual("announce", () -> repeatAnnouncement(first, cancelled));
         if (connections.size() > BATCH) {
-            Workers.start("tickle", () -> tickleOnce(connections.subList(BATCH, connections.size()), cancelled));
+            Workers.startWhenPossible(
+                    "tickle", () -> tickleOnce(connections.subList(BATCH, connections.size()), cancelled));
         }
     }
 
