@@ -45,6 +45,7 @@ nav:
       - ARCHITECTURE.md
       - docs/design/protocol.md
       - docs/design/safety.md
+      - docs/design/host-requirements.md
       - docs/design/recovery.md
       - docs/design/interposer.md
       - docs/design/proposal.md

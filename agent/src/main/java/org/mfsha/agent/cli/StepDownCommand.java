@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.admin.requirements.StartCheck;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Disruption;
 import org.mfsha.agent.cluster.status.Risk;
@@ -63,7 +64,8 @@ final class StepDownCommand extends AgentCommand {
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
-        Config config = new ConfigReader().read(agent.configFile()); // The agent must be able to start again.
+        Config config = new ConfigReader().read(agent.configFile());
+        requireStartable(config);
         var polling = new Polling(out(), WAIT_TIMEOUT);
         Clearance clearance = awaitClearance(config, polling);
         if (clearance.needsSwitchover()) {
@@ -78,6 +80,17 @@ final class StepDownCommand extends AgentCommand {
         out().println(clearance.status().node() + " can now be restarted"
                 + (risks.isEmpty() ? " safely" : ". Until its agent runs again, " + Risk.describe(risks)));
         return ExitStatus.OK;
+    }
+
+    /** Runs the check in this process, because after an upgrade the running agent is still the old version. */
+    private static void requireStartable(Config config) throws CommandException {
+        List<String> blockers = StartCheck.blockers(config);
+        if (!blockers.isEmpty()) {
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    "do not restart this node, because the next start of its agent would fail: "
+                            + String.join("; ", blockers));
+        }
     }
 
     /** Polls until this node has the restart permit, and its restart causes no outage that was not accepted. */

@@ -31,11 +31,14 @@ import org.mfsha.moosefs.files.DurableFile.Content;
 public final class ConfigStore {
     private static final Logger LOG = System.getLogger(ConfigStore.class.getName());
 
+    static final String FILE_NAME = "moosefs-config";
+
     private final Path masterCfg;
     private final Path file;
     private final Path accountsFile;
     private volatile Optional<InEffect> inEffect = Optional.empty();
     private volatile Optional<Map.Entry<MasterUser, Ownership>> ownership = Optional.empty();
+    private volatile Optional<MasterConfigFile> lastHostSettings = Optional.empty();
 
     @GuardedBy("this")
     private ExportAccounts savedAccounts = ExportAccounts.NONE;
@@ -55,6 +58,13 @@ public final class ConfigStore {
         this.masterCfg = masterCfg;
         this.file = file;
         this.accountsFile = file.resolveSibling("export-accounts");
+    }
+
+    /** Fails if a new agent could not load the configuration, or could not find mfsmaster's user and group. */
+    public static void check(Path masterCfg, Path dataPath) throws IOException {
+        var store = new ConfigStore(masterCfg, dataPath.resolve(FILE_NAME));
+        store.current();
+        store.ownership();
     }
 
     /** Returns the configuration in effect. Only the first successful call reads from disk. */
@@ -129,7 +139,7 @@ public final class ConfigStore {
      * because a takeover must not wait for a directory service.
      */
     Ownership ownership() throws IOException {
-        MasterUser user = MasterUser.of(MasterConfigFile.read(masterCfg));
+        MasterUser user = MasterUser.of(hostSettings());
         Optional<Ownership> known =
                 ownership.filter(entry -> entry.getKey().equals(user)).map(Map.Entry::getValue);
         Ownership result = known.isPresent() ? known.get() : Ownership.of(user);
@@ -197,7 +207,18 @@ public final class ConfigStore {
 
     /** Returns the complete mfsmaster.cfg for a configuration, including the host-specific settings. */
     MasterConfigFile masterCfg(SharedConfig config) throws IOException {
-        return config.masterCfg(MasterConfigFile.read(masterCfg)).withWarningsLogged();
+        return config.masterCfg(hostSettings()).withWarningsLogged();
+    }
+
+    /** Reads the operator's mfsmaster.cfg. If that fails, returns its last contents, because a takeover needs them. */
+    private MasterConfigFile hostSettings() throws IOException {
+        try {
+            MasterConfigFile read = MasterConfigFile.read(masterCfg);
+            lastHostSettings = Optional.of(read);
+            return read;
+        } catch (IOException e) {
+            return lastHostSettings.orElseThrow(() -> e); // The unreadable file is reported as config-error.
+        }
     }
 
     /**

@@ -151,7 +151,7 @@ public final class MasterLauncher {
         this.files = new RunFiles(runDirectory);
         this.unmanagedMasterServing = unmanagedMasterServing;
         this.program = new MasterProgram(config.master().program());
-        this.configStore = new ConfigStore(config.master().cfg(), runDirectory.resolveSibling("moosefs-config"));
+        this.configStore = new ConfigStore(config.master().cfg(), runDirectory.resolveSibling(ConfigStore.FILE_NAME));
         this.charts = new Charts(config.local().dataPath());
         this.validator =
                 new ConfigValidator(config.master().program(), configStore, runDirectory.resolve("validation"));

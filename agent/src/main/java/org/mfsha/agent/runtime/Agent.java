@@ -14,6 +14,7 @@ import java.util.function.Function;
 import org.mfsha.agent.admin.http.WebServer;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
+import org.mfsha.agent.admin.requirements.StartMonitor;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionEnvironment;
@@ -106,7 +107,7 @@ public final class Agent implements AutoCloseable {
         this.config = config;
         this.lock = lock;
         Path dataPath = config.local().dataPath();
-        var voterStateFile = new VoterStateFile(dataPath.resolve("voter-state"));
+        var voterStateFile = VoterStateFile.in(dataPath);
         VoterState voterState = voterStateFile.loadAtStartup(dataPath);
         this.disk = new DiskMonitor(dataPath);
         this.inSyncWriter = new InSyncWriter(dataPath, disk);
@@ -221,7 +222,7 @@ public final class Agent implements AutoCloseable {
     private void checkSettingsChange(ElectionSettings settings, VoterState voterState)
             throws IOException, InterruptedException {
         ElectionSettingsChange.check(
-                new ElectionSettingsFile(config.local().dataPath().resolve("election-settings")),
+                ElectionSettingsFile.in(config.local().dataPath()),
                 settings,
                 TimeUnit.NANOSECONDS.toMillis(timing(config).marginNanos()),
                 voterState,
@@ -270,6 +271,9 @@ public final class Agent implements AutoCloseable {
             cluster.events().post(event);
         });
         node.startBackgroundTasks();
+        var nextStart = new StartMonitor(config.source().file());
+        cluster.problems().register(nextStart);
+        nextStart.start(failed);
         Workers.startOptional(
                 "lost-host-reset",
                 Workers.Priority.INHERITED,

@@ -21,6 +21,7 @@ import org.mfsha.agent.admin.readiness.ClientPathMonitor;
 import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
+import org.mfsha.agent.admin.requirements.TakeoverCheck;
 import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
@@ -78,6 +79,7 @@ final class Candidate implements LocalNode {
     private final VirtualIpMonitor virtualIpMonitor;
     private final Maintenance maintenance;
     private final Dissolution dissolution;
+    private final TakeoverCheck takeoverCheck;
     private final ReplicaController replica;
     private final ConfigSync configSync;
     private final ChartsSync charts;
@@ -96,9 +98,9 @@ final class Candidate implements LocalNode {
         this.readiness = readiness;
         Path dataPath = config.local().dataPath();
         VirtualIpConfig virtualIpConfig = config.virtualIp().orElseThrow();
-        this.maintenance = Maintenance.open(
-                dataPath.resolve("maintenance"), config.cluster().self().name());
+        this.maintenance = Maintenance.in(dataPath, config.cluster().self().name());
         this.dissolution = new Dissolution(dataPath);
+        this.takeoverCheck = new TakeoverCheck(dataPath);
         this.unmanagedMaster = host.unmanagedMaster();
         this.virtualIp = host.virtualIp();
         MasterLauncher launcher = host.launcher();
@@ -160,6 +162,7 @@ final class Candidate implements LocalNode {
         Reason.DISSOLVED.addTo(found, dissolution.blocker());
         Reason.MAINTENANCE.addTo(found, maintenance.blocker());
         Reason.ISOLATED.addTo(found, cluster.network().isolationReason());
+        takeoverCheck.condition().ifPresent(found::add);
         found.addAll(readiness.conditions());
         return found;
     }
@@ -205,6 +208,7 @@ final class Candidate implements LocalNode {
     @Override
     public void startBackgroundTasks() {
         hooks.start();
+        takeoverCheck.start(() -> cluster.view().get().leading().isPresent(), cluster.failed());
         Workers.startOptional("charts", Workers.Priority.NORMAL, charts::run);
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);

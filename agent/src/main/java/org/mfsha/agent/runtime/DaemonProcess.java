@@ -3,6 +3,7 @@ package org.mfsha.agent.runtime;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -28,6 +29,9 @@ public final class DaemonProcess implements Daemon {
     /** Simulated elections at startup. With the AOT cache, they only have to link the remaining code. */
     private static final int STARTUP_ELECTIONS = 2;
 
+    /** Short, because another node may be able to take over only when this process has exited. */
+    private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofMillis(200);
+
     @Override
     public int run(Config config) {
         LogWriter log = Logging.install(config.value(Key.LOG_LEVEL));
@@ -35,7 +39,7 @@ public final class DaemonProcess implements Daemon {
             agent.problems().registerSingle(log::problem);
             Runtime.getRuntime().addShutdownHook(Workers.unstarted("shutdown", () -> close(agent, log)));
             agent.awaitFailure();
-            log.flush();
+            log.flush(FATAL_FLUSH_TIMEOUT);
             // After a fatal error, exit without an orderly shutdown; the guard stops mfsmaster.
             Runtime.getRuntime().halt(ExitStatus.FAILED);
             return ExitStatus.FAILED;

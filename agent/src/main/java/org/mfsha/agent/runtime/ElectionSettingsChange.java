@@ -6,7 +6,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.ElectionSettingsFile;
-import org.mfsha.core.MemberSet;
 import org.mfsha.core.protocol.Action.VoterState;
 
 /**
@@ -46,17 +45,7 @@ final class ElectionSettingsChange {
             Sleeper sleeper)
             throws IOException, InterruptedException {
         ElectionSettings before = file.load().orElse(electionSettings);
-        boolean changedOnline = !voterState.memberSet().equals(MemberSet.CONFIGURED);
-        if (!external
-                && !changedOnline
-                && voterState.promised() > 0
-                && !electionSettings.voters().equals(before.voters())) {
-            throw new IOException("CANDIDATES and WITNESSES list " + electionSettings.voters()
-                    + ", but the voters of the cluster are "
-                    + before.voters()
-                    + ", and nodes with different voters could elect two leaders. Revert the edit of mfsha.cfg,"
-                    + " start the agent, and use `mfsha member` to add or remove nodes");
-        }
+        electionSettings.requireSafeChange(before, voterState, external);
         if (electionSettings.leaseMillis() < before.leaseMillis()) {
             Duration wait = Duration.ofMillis(before.leaseMillis() + marginMillis);
             LOG.log(

@@ -12,7 +12,6 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 
 /**
@@ -22,8 +21,7 @@ import org.mfsha.agent.workers.Workers;
 final class LogWriter extends Handler {
     private static final int MAX_QUEUED_CHARS = 1 << 20;
 
-    /** Short, because the exit after a fatal error waits for it, and the next takeover waits for that exit. */
-    private static final Duration FLUSH_TIMEOUT = Timeouts.longerInTests(Duration.ofMillis(200));
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     private final PrintStream out;
     private final Duration blockedAfter;
@@ -111,10 +109,14 @@ final class LogWriter extends Handler {
                         "run `systemctl restart systemd-journald` on that host, or check the container's log driver"));
     }
 
-    /** Waits briefly until the queue is empty. The time for which a write has already been blocked counts. */
     @Override
-    public synchronized void flush() {
-        long deadline = progressNanos + FLUSH_TIMEOUT.toNanos();
+    public void flush() {
+        flush(FLUSH_TIMEOUT);
+    }
+
+    /** Waits until the queue is empty. The time for which a write has already been blocked counts. */
+    synchronized void flush(Duration timeout) {
+        long deadline = progressNanos + timeout.toNanos();
         try {
             while (!queue.isEmpty() && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());

@@ -1,10 +1,13 @@
 package org.mfsha.agent.storage;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import org.mfsha.core.MemberSet;
+import org.mfsha.core.protocol.Action.VoterState;
 
 /**
  * The election settings that must be identical on all nodes. Two quorums are guaranteed to intersect only if they are
@@ -39,6 +42,26 @@ public record ElectionSettings(List<String> voters, long leaseMillis) {
                     .getLong();
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available in this Java runtime", e);
+        }
+    }
+
+    /**
+     * Fails if a voter must not start with these settings, because its voters were edited after its first vote.
+     *
+     * @param before the settings of the previous start
+     * @param external whether an external failover manager elects the leader, which needs no quorum
+     */
+    public void requireSafeChange(ElectionSettings before, VoterState voterState, boolean external) throws IOException {
+        boolean changedOnline = !voterState.memberSet().equals(MemberSet.CONFIGURED);
+        if (!external
+                && !changedOnline
+                && voterState.promised() > 0
+                && !voters.equals(before.voters())) {
+            throw new IOException("CANDIDATES and WITNESSES list " + voters
+                    + ", but the voters of the cluster are "
+                    + before.voters()
+                    + ", and nodes with different voters could elect two leaders. Revert the edit of mfsha.cfg,"
+                    + " start the agent, and use `mfsha member` to add or remove nodes");
         }
     }
 }

@@ -18,6 +18,11 @@ public final class ElectionSettingsFile {
         this.file = file;
     }
 
+    /** Returns the file of the node with the given DATA_PATH. */
+    public static ElectionSettingsFile in(Path dataPath) {
+        return new ElectionSettingsFile(dataPath.resolve("election-settings"));
+    }
+
     /** Returns the path of the file. */
     public Path path() {
         return file;

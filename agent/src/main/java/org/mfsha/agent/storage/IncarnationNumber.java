@@ -33,16 +33,19 @@ public final class IncarnationNumber {
 
     /** Allocates the next incarnation number and fsyncs it before returning. */
     public static long next(Path dataPath) throws IOException {
-        Path file = dataPath.resolve(FILE);
-        long next;
+        long next = last(dataPath) + 1;
+        DurableFile.rewrite(dataPath.resolve(FILE), List.of(Long.toString(next)));
+        return next;
+    }
+
+    /** Returns the number after which {@link #next} continues, or fails if its file is damaged. */
+    public static long last(Path dataPath) throws IOException {
         try {
-            next = read(file) + 1;
+            return read(dataPath.resolve(FILE));
         } catch (IOException e) {
             throw new IOException(
                     e.getMessage() + "; see " + Guide.TROUBLESHOOTING.section("A node with a lost disk"), e);
         }
-        DurableFile.rewrite(file, List.of(Long.toString(next)));
-        return next;
     }
 
     private static long read(Path file) throws IOException {

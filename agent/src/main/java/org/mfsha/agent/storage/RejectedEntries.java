@@ -41,6 +41,11 @@ public final class RejectedEntries {
         skipped = List.copyOf(entries);
     }
 
+    /** Loads the skip list of the node with the given DATA_PATH, or fails if its file is corrupt. */
+    public static RejectedEntries in(Path dataPath) throws IOException {
+        return new RejectedEntries(dataPath.resolve("skipped-entries"));
+    }
+
     /**
      * Records an entry that a standby's mfsmaster has rejected. If the entry had no effect on the leader, it is skipped
      * from now on.

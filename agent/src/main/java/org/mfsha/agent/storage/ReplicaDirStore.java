@@ -59,7 +59,7 @@ public final class ReplicaDirStore {
             ownership.restrictAccess(DurableFile.createDirectories(root.resolve(name)));
         }
         ownership.enableSetGroupId(runDirectory());
-        this.rejectedEntries = new RejectedEntries(root.resolve("skipped-entries"));
+        this.rejectedEntries = RejectedEntries.in(root);
     }
 
     /** Returns the tracker for changelog entries that mfsmaster cannot replay. */

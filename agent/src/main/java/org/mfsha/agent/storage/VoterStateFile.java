@@ -48,6 +48,11 @@ public final class VoterStateFile {
         this.file = file;
     }
 
+    /** Returns the file of the node with the given DATA_PATH. */
+    public static VoterStateFile in(Path dataPath) {
+        return new VoterStateFile(dataPath.resolve("voter-state"));
+    }
+
     /**
      * Loads the voter state at agent startup, creating it on the first start. Must be called before
      * {@link IncarnationNumber#next}, so that a node with an incarnation number always has a voter state, even after a
@@ -58,6 +63,11 @@ public final class VoterStateFile {
      */
     public VoterState loadAtStartup(Path dataPath) throws IOException {
         return IncarnationNumber.isFirst(dataPath) ? initialize() : load();
+    }
+
+    /** Returns or throws the same as {@link #loadAtStartup}, but writes nothing. */
+    public VoterState preview(Path dataPath) throws IOException {
+        return IncarnationNumber.isFirst(dataPath) && Files.notExists(file) ? VoterState.INITIAL : load();
     }
 
     /**

@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.ControlServer;
@@ -27,7 +29,11 @@ import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.storage.ElectionSettings;
+import org.mfsha.agent.storage.ElectionSettingsFile;
+import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.core.election.PauseView;
+import org.mfsha.core.protocol.Action.VoterState;
 
 /** Tests {@code mfsha step-down} on node w1 against a control server that returns stubbed replies. */
 final class StepDownTest {
@@ -50,7 +56,8 @@ final class StepDownTest {
                 WITNESSES = w1@127.0.0.1
                 KEY_FILE = %s
                 CONTROL_SOCKET = %s
-                """.formatted(key, directory.resolve("control.sock")));
+                DATA_PATH = %s
+                """.formatted(key, directory.resolve("control.sock"), directory));
         assertThat(run("keygen", key.toString())).isZero();
     }
 
@@ -194,5 +201,33 @@ final class StepDownTest {
         Files.writeString(config, "LEASE_MILIS = 500\n", java.nio.file.StandardOpenOption.APPEND);
         assertThat(stepDown(status(HEALTHY))).isEqualTo(ExitStatus.CONFIGURATION);
         assertThat(err.toString()).contains("did you mean LEASE_MILLIS?");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "mfsha.key",
+                "voter-state",
+                "session",
+                "joined",
+                "election-settings",
+                "settings-version",
+                "moosefs-config-version"
+            })
+    void failsIfDamagedFileWouldPreventRestart(String name) throws Exception {
+        Path file = Files.writeString(directory.resolve(name), "damaged\n");
+
+        assertThat(stepDown(status(HEALTHY))).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("the next start of its agent would fail", file.toString());
+    }
+
+    @Test
+    void failsIfEditedVotersWouldPreventRestart() throws Exception {
+        VoterState blank = VoterState.INITIAL;
+        VoterStateFile.in(directory).save(new VoterState(1, blank.accepted(), blank.memberSet(), blank.pause()));
+        ElectionSettingsFile.in(directory).save(new ElectionSettings(List.of("m1", "m3", "w1"), 500));
+
+        assertThat(stepDown(status(HEALTHY))).isEqualTo(ExitStatus.FAILED);
+        assertThat(err.toString()).contains("Revert the edit of mfsha.cfg");
     }
 }

@@ -70,4 +70,13 @@ final class ConfigStoreTest {
         store.addAccounts(ExportAccounts.NONE);
         assertThat(open().accounts()).isEqualTo(FIRST);
     }
+
+    @Test
+    void keepsTheSettingsOfTheHostWhenTheirFileDisappears() throws IOException {
+        String before = store.masterCfg(store.current()).text();
+
+        Files.delete(directory.resolve("mfsmaster.cfg"));
+
+        assertThat(store.masterCfg(store.current()).text()).isEqualTo(before);
+    }
 }

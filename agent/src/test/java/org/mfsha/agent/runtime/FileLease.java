@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** Blocks writes to a file: while another process holds a lease, opening it blocks (fcntl(2), F_SETLEASE). */
-final class FileLease {
+public final class FileLease {
     private FileLease() {}
 
     /** Starts a process that prints "held" when it has the lease, and keeps it until its input ends. */
-    static Process hold(Path file) throws IOException {
+    public static Process hold(Path file) throws IOException {
         return new ProcessBuilder("python3", "-c", """
                 import fcntl, signal, sys
                 signal.signal(signal.SIGIO, signal.SIG_IGN)

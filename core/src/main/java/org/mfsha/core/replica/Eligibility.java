@@ -32,6 +32,8 @@ public final class Eligibility {
         MAINTENANCE(Kind.OPERATOR),
         NO_REPLICA(Kind.UNABLE),
         MASTER_STOPPED(Kind.UNABLE),
+        /** The host refuses the files, descriptors or threads that a takeover needs. */
+        NO_RESOURCES(Kind.UNABLE),
         TAKEOVER_FAILED(Kind.UNABLE),
         ADDRESS_CONFLICT(Kind.DANGER),
         NO_LINK(Kind.UNABLE),

@@ -47,6 +47,11 @@ public final class Maintenance {
         return new Maintenance(file, self, lines.map(List::getLast));
     }
 
+    /** Like {@link #open}, for the node with the given DATA_PATH. */
+    public static Maintenance in(Path dataPath, String self) throws IOException {
+        return open(dataPath.resolve("maintenance"), self);
+    }
+
     /**
      * Enables maintenance mode. It persists across restarts.
      *

@@ -68,7 +68,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         this.voteWriteTime = voteWriteTime;
         this.leaderProbe = new LeaderProbe(
                 cluster, () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
-        this.versionFile = config().local().dataPath().resolve("moosefs-config-version");
+        this.versionFile = config().local().dataPath().resolve(SettingsSync.KNOWN_VERSION_FILE);
         this.finalPosition = new FinalPositionFile(config().local().dataPath()).read();
         this.persistedVersion = SettingsSync.readVersion(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));

@@ -31,6 +31,8 @@ import org.mfsha.moosefs.files.DurableFile;
  */
 public final class SettingsSync {
     static final String VALIDATE = "validate-settings";
+    static final String KNOWN_VERSION_FILE = "moosefs-config-version";
+    private static final String INSTALLED_VERSION_FILE = "settings-version";
 
     private final Cluster cluster;
     private final Consumer<Config> reconfigure;
@@ -51,9 +53,15 @@ public final class SettingsSync {
         this.cluster = cluster;
         this.reconfigure = reconfigure;
         this.file = config.source().file();
-        this.versionFile = config.local().dataPath().resolve("settings-version");
+        this.versionFile = config.local().dataPath().resolve(INSTALLED_VERSION_FILE);
         this.version = readVersion(versionFile);
         this.current = SharedSettings.of(config);
+    }
+
+    /** Fails if a file in DATA_PATH that stores a version of the configuration is damaged. */
+    public static void checkVersionFiles(Path dataPath) throws IOException {
+        readVersion(dataPath.resolve(INSTALLED_VERSION_FILE));
+        readVersion(dataPath.resolve(KNOWN_VERSION_FILE));
     }
 
     static long readVersion(Path path) throws IOException {

@@ -52,6 +52,8 @@ public record Status(
             ProblemId.INTERPOSER_UNVERIFIED,
             ProblemId.CHUNK_REPAIR_DISABLED,
             ProblemId.CONFIG_ERROR,
+            ProblemId.START_BLOCKED,
+            ProblemId.LOG_BLOCKED,
             ProblemId.CONFIG_PROBLEM,
             ProblemId.ACCOUNT_UNRESOLVED,
             ProblemId.PLACEHOLDERS_MISSING,

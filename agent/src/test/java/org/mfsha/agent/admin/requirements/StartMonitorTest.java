@@ -1,0 +1,43 @@
+package org.mfsha.agent.admin.requirements;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cli.Cli;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.storage.IncarnationNumber;
+import org.mfsha.agent.storage.VoterStateFile;
+import org.mfsha.core.protocol.Action.VoterState;
+
+final class StartMonitorTest {
+    @Test
+    void reportsLostVoterStateFromTheSecondCheckUntilItIsBack(@TempDir Path directory) throws Exception {
+        Path key = directory.resolve("mfsha.key");
+        var output = new PrintWriter(new StringWriter());
+        assertThat(Cli.run(_ -> 0, output, output, "keygen", key.toString())).isZero();
+        var monitor = new StartMonitor(Files.writeString(directory.resolve("mfsha.cfg"), """
+                NODE_NAME = w1
+                CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
+                WITNESSES = w1@127.0.0.1
+                KEY_FILE = %s
+                DATA_PATH = %s
+                """.formatted(key, directory)));
+        IncarnationNumber.next(directory);
+
+        monitor.check();
+        assertThat(monitor.problems()).isEmpty();
+        monitor.check();
+        assertThat(monitor.problems()).map(Problem::id).containsExactly(ProblemId.START_BLOCKED);
+        assertThat(monitor.problems().getFirst().summary()).contains("the voter state file is missing");
+
+        VoterStateFile.in(directory).save(VoterState.INITIAL);
+        monitor.check();
+        assertThat(monitor.problems()).isEmpty();
+    }
+}
