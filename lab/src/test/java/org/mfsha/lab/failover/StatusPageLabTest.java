@@ -159,4 +159,23 @@ class StatusPageLabTest extends SharedClusterTests {
         browser.saveScreenshot(SCREENSHOTS.resolve("phone.png"), 390, true, "light");
         assertNoReloadAndNoConsoleErrors();
     }
+
+    /** Each script renders a state and reads the result, before the next poll can replace it. */
+    @Test
+    void marksAPossibleLossAndShowsTheRecoveryBarOnlyForTheRegistration() throws Exception {
+        open(cluster.lab().host(leader).address());
+        awaitText("#takeovers", leader);
+
+        assertThat(browser.run("""
+                return ["registration", "clients"].map(phase => {
+                  renderRecovery({ active: true, phase, copiesRegistered: 1, copiesExpected: 2 });
+                  return document.querySelector("#recovery progress").checkVisibility();
+                })""")).isEqualTo(List.of(true, false));
+        assertThat(browser.run("""
+                return [true, false].map(mayHaveLoss => {
+                  latest.takeoverNotes.forEach(notes => notes.mayHaveLoss = mayHaveLoss);
+                  renderTakeovers();
+                  return document.querySelector("#takeovers").innerText.includes("Changes may be lost");
+                })""")).isEqualTo(List.of(true, false));
+    }
 }

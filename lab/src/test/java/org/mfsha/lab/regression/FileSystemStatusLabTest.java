@@ -76,7 +76,7 @@ class FileSystemStatusLabTest {
                 work(lab, round);
                 awaitingCopy += lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress).endangeredChunks();
                 for (String node : cluster.candidates()) {
-                    assertThat(cluster.status(node).orElseThrow().problems()).isEmpty();
+                    assertThat(lab.agent(node).poll().orElseThrow().problems()).isEmpty();
                     String url = "http://" + lab.host(node).address() + ":9431/redundant";
                     assertThat(cluster.on(node, "curl", "-si", url).output()).contains(" 200 ");
                 }

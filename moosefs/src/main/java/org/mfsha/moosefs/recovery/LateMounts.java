@@ -93,7 +93,7 @@ final class LateMounts {
         return absent.stream().filter(session -> !recoveredInTime.contains(session)).toList();
     }
 
-    /** Records that a session has unmounted, or is beyond the proxy's reach. */
+    /** Records that a session has unmounted or is beyond the proxy's reach. */
     void remove(long session) {
         unrecovered.remove(session);
     }
