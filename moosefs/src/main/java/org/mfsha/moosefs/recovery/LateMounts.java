@@ -35,9 +35,6 @@ final class LateMounts {
     /** The sessions that have reconnected after the time in which a reachable mount does so. */
     private final Set<Long> arrivedLate = new HashSet<>();
 
-    /** The sessions that were recovered while they still had their requests and their buffered data. */
-    private final Set<Long> recoveredInTime = new HashSet<>();
-
     LateMounts(PreviousMaster previous, Sessions sessions, BufferedWrites bufferedWrites, long now) {
         this.startedAt = now;
         this.disconnectedFor = previous.mounts().disconnectedFor();
@@ -81,19 +78,7 @@ final class LateMounts {
         }
     }
 
-    /** Records that a session has resent its requests and applied its invalidations. */
-    void recovered(long session, long now) {
-        if (unrecovered.remove(session) && !hasGivenUp(session, now)) {
-            recoveredInTime.add(session);
-        }
-    }
-
-    /** Returns the given sessions without those that were recovered before they could lose anything. */
-    List<Long> withoutRecovered(List<Long> absent) {
-        return absent.stream().filter(session -> !recoveredInTime.contains(session)).toList();
-    }
-
-    /** Records that a session has unmounted or is beyond the proxy's reach. */
+    /** Records that a session is recovered, has unmounted, or is beyond the proxy's reach. */
     void remove(long session) {
         unrecovered.remove(session);
     }

@@ -204,14 +204,12 @@ public final class RecoveryPolicy {
      * because they did not reconnect.
      */
     public ResendReport resendReport(long now) {
-        ResendReport report = resent.report(now);
-        return new ResendReport(report.failed(), late.withoutRecovered(report.absentSessions()));
+        return resent.report(now);
     }
 
     /** Returns the appends that timeouts have put at risk so far. */
     public AppendRisks appendRisks(long now) {
-        AppendRisks risks = scheduler.appendRisks(now);
-        return new AppendRisks(risks.files(), late.withoutRecovered(risks.absentSessions()));
+        return scheduler.appendRisks(now);
     }
 
     /**
@@ -415,7 +413,7 @@ public final class RecoveryPolicy {
                 && !scheduler.overtaken.awaitsRetryOf(session)) {
             client.recovering = false;
             client.stageStartedAt = now;
-            late.recovered(session, now);
+            late.remove(session);
         }
     }
 

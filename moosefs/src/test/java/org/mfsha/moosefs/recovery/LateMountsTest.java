@@ -79,16 +79,6 @@ final class LateMountsTest {
     }
 
     @Test
-    void mountThatWasRecoveredLateIsNoLongerReportedAsAbsent() {
-        assertThat(policy.appendRisks(scenario.now).absentSessions()).containsExactly(1L, 2L);
-
-        recoverIdleMount(1);
-        scenario.advance(60_000);
-
-        assertThat(policy.appendRisks(scenario.now).absentSessions()).containsExactly(2L);
-    }
-
-    @Test
     void needsNoLoansWhenTheAbsentSessionsHaveExpired() {
         scenario.now += Duration.ofDays(7).toNanos();
         scenario.advance(0);
