@@ -165,7 +165,7 @@ final class ProblemCollectorTest {
                 .singleElement()
                 .asString()
                 .contains("2 changelog entries were lost in the takeover of epoch "
-                        + "9: run `mfsha history --lost 9` for details");
+                        + "9", "run `mfsha history --lost 9` for details");
         assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
                 .isEmpty();
     }

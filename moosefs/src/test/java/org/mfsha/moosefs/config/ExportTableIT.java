@@ -40,12 +40,13 @@ final class ExportTableIT {
     private static final int GET_RANDOM = 1;
     private static final int NEW_SESSION = 2;
     private static final int NEW_TRASH_SESSION = 5;
-    private static final int VERSION = new MooseVersion(3, 0, 117).toWire();
+    // A new file system of MooseFS 4 refuses clients of MooseFS 3, whatever its exports are.
+    private static final int VERSION = new MooseVersion(4, 57, 5).toWire();
     private static final int NETWORKS = 60;
     private static final List<String> ADDRESSES = List.of("N.0/24", "N.9/24", "N.0/255.255.255.0", "N.0/255.255.255.2", "N.1-N.5", "N.1", "N.005", "N.4/30", "N.5/32", "N.1/0", "0.0.0.0/0", "N.0/33", "N/24");
     private static final List<String> EXPORTED = List.of("/", "/", "/", "/a", "a/", "//a/ä", "/ab", ".", ".");
     private static final List<String> MOUNTED = List.of("/", "/a", "/a/ä", "/ab", ".");
-    private static final List<String> OPTIONS = List.of("rw", "rw", "rw", " readwrite ", "ro", "readonly", "alldirs", "alldirs", "alldirs", "admin", "canchangequota", "maproot=0:0", "maproot=5:0", "mapall=0:0", "mapall=7:7", "password=one", "md5pass=F97C5D29941BFB1B2FDAB0874906AB82", "password=t=w o", "minversion=3.0.200", "minversion=3.0.235", "minversion=4", "disable=chown:write", "disable=chmod", "ignoregid", "rw # comment");
+    private static final List<String> OPTIONS = List.of("rw", "rw", "rw", " readwrite ", "ro", "readonly", "alldirs", "alldirs", "alldirs", "admin", "canchangequota", "maproot=0:0", "maproot=5:0", "mapall=0:0", "mapall=7:7", "password=one", "md5pass=F97C5D29941BFB1B2FDAB0874906AB82", "password=t=w o", "minversion=4.57.10", "minversion=4.57.11", "minversion=5", "disable=chown:write", "disable=chmod", "ignoregid", "rw # comment");
 
     @TempDir
     private Path home;
