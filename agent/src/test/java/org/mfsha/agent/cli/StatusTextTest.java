@@ -59,6 +59,12 @@ final class StatusTextTest {
     }
 
     @Test
+    void endangeredChunksAreNotRedundantBeforeTheirProblemHasArrived() {
+        assertThat(StatusText.render(with(CONNECTED, new ChunkCounts(5_000, 0, 12, 0))))
+                .contains("NO; 12 chunks are endangered");
+    }
+
+    @Test
     void unknownChunksAreNotRedundant() {
         assertThat(StatusText.render(cluster(true, FileSystemStatus.UNKNOWN))).contains("NO; the state of the chunks is unknown");
     }
