@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -63,6 +65,9 @@ final class ChunkHealth {
 
     private long lastUnexpected;
 
+    /** The absent chunkservers without which every chunk has had a second copy, such as retired ones. */
+    private final Set<String> replaced = new HashSet<>();
+
     ChunkHealth(UnaryOperator<String> hostName) {
         this.hostName = hostName;
     }
@@ -115,7 +120,8 @@ final class ChunkHealth {
         // A busy master can create a chunk between its two counts, so their difference must appear twice.
         long confirmed = unexpected == all || lastUnexpected > 0 ? unexpected : 0;
         lastUnexpected = unexpected;
-        if (!absences.isEmpty()) {
+        updateReplaced(sample);
+        if (!replaced.containsAll(absences.keySet())) {
             repairingSince = OptionalLong.of(now);
         } else if (repairingSince.isEmpty() || all <= usualBacklog || now - repairingSince.getAsLong() > MAX_REPAIR_NANOS) {
             repairingSince = OptionalLong.empty();
@@ -125,6 +131,18 @@ final class ChunkHealth {
             return 0; // A site with a single chunkserver has chosen to keep one copy, whatever its goals are.
         }
         return repairingSince.isPresent() ? all : confirmed;
+    }
+
+    private void updateReplaced(Sample sample) {
+        replaced.retainAll(absences.keySet());
+        if (sample.list().servers().size() - absences.size() < 2) {
+            replaced.clear(); // No new chunk can get its second copy.
+        } else if (sample.chunks().endangeredChunks() == 0 && !sample.chunks().disconnecting()) {
+            // A connected chunkserver can report the loss of its disk before that of the chunks.
+            sample.list().unusable().stream()
+                    .filter(server -> !server.connected())
+                    .forEach(server -> replaced.add(server.endpoint()));
+        }
     }
 
     private static Problem disconnected(PeerCounts servers, List<String> hosts) {

@@ -98,6 +98,16 @@ final class ChunkHealthTest {
     }
 
     @Test
+    void retiredChunkserverDoesNotEndangerNewChunksOfSuchAClass() {
+        servers.add(server(4, 9422, false));
+        assertThat(sample(0, 0).chunks().endangered()).isZero();
+        assertThat(sample(5, 5).chunks().endangered()).isZero();
+
+        connectM3(false);
+        assertThat(sample(50, 50).chunks().endangered()).isEqualTo(50);
+    }
+
+    @Test
     void hostWithTwoChunkserversIsReportedOnlyIfAClassFitsOnIt() {
         servers.add(server(2, 9522, true));
         assertThat(sample(0, 0).problems()).extracting(Problem::subject).containsExactly("m2");
