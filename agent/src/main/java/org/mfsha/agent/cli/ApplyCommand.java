@@ -17,8 +17,11 @@ import picocli.CommandLine.Option;
                     + "If any node reports an error or its mfsmaster warns, nothing is changed. Paths, addresses, "
                     + "ports and process settings keep their local values on each host. On the other nodes, the "
                     + "previous files are saved as FILE.old. A node that is down fetches the configuration when it "
-                    + "comes back, and cannot take over until it has done so.", "",
-"The command names the connected mounts that new exports would lock out, or keep from writing. " + "It refuses such exports unless you add --allow-outage.", ""
+                    + "comes back, and cannot take over until it has done so.",
+            "",
+            "The command names the connected mounts that new exports would lock out, or keep from writing. "
+                    + "It refuses such exports unless you add --allow-outage.",
+            ""
         })
 final class ApplyCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -32,9 +35,12 @@ final class ApplyCommand extends AgentCommand {
     @Override
     public Integer call() throws CommandException {
         Optional<Boolean> allowed = Optional.of(outage.isAllowed());
-out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed), TIMEOUT));
+        out().println(agent.request(Api.APPLY, new Api.Apply(true, allowed), TIMEOUT));
         outage.check(agent.risks().risksOfApplying());
-        out().println(dryRun ? "Nothing was changed" : agent.request(Api.APPLY, new Api.Apply(false, allowed), TIMEOUT));
+        out().println(
+                        dryRun
+                                ? "Nothing was changed"
+                                : agent.request(Api.APPLY, new Api.Apply(false, allowed), TIMEOUT));
         return ExitStatus.OK;
     }
 }

@@ -112,15 +112,20 @@ public final class StatusText {
 
     private List<String> lastTakeoverLines(Status status, TakeoverRecord takeover) {
         List<String> warnings = new ArrayList<>(takeover.warning().stream().toList());
-        Optional<AppendOutcome> appends = status.recovery().flatMap(RecoveryStatus::appends).or(takeover::appends);
+        Optional<AppendOutcome> appends =
+                status.recovery().flatMap(RecoveryStatus::appends).or(takeover::appends);
         if (status.problems().stream().noneMatch(problem -> problem.id() == ProblemId.APPENDS_AT_RISK)) {
             appends.flatMap(AppendOutcome::fileWarning).ifPresent(warnings::add);
         }
         // When the absent mounts have been replaced or have expired, only the history names them.
-        if (status.fileSystem().flatMap(FileSystemStatus::mounts).filter(mounts -> mounts.unavailable().isEmpty()).isEmpty()) {
+        if (status.fileSystem()
+                .flatMap(FileSystemStatus::mounts)
+                .filter(mounts -> mounts.unavailable().isEmpty())
+                .isEmpty()) {
             appends.flatMap(AppendOutcome::absenceWarning).ifPresent(warnings::add);
         }
-        List<String> lines = new ArrayList<>(List.of("", "Last takeover: " + header(takeover), "  " + result(takeover)));
+        List<String> lines =
+                new ArrayList<>(List.of("", "Last takeover: " + header(takeover), "  " + result(takeover)));
         warnings.forEach(line -> lines.add("  " + style.warning(line)));
         return lines;
     }

@@ -20,7 +20,8 @@ public final class ClockRules {
         return clocks.isWrong(TOLERANCE.toMillis())
                 ? Optional.of(ProblemId.CLOCK_OFFSET.problem(
                         node,
-                        describe(clocks, TOLERANCE) + ", and MooseFS's locks and trash expire by the master's clock", "synchronize all nodes with NTP"))
+                        describe(clocks, TOLERANCE) + ", and MooseFS's locks and trash expire by the master's clock",
+                        "synchronize all nodes with NTP"))
                 : Optional.empty();
     }
 

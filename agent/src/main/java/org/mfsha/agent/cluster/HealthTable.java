@@ -117,8 +117,7 @@ public final class HealthTable {
      * degradation reports that.
      */
     public List<Problem> disadvantagesOf(String standby, String leader) {
-        boolean leaderWarns =
-                degradationsOf(leader).stream().anyMatch(found -> found.id() == ProblemId.CONFIG_WARNING);
+        boolean leaderWarns = degradationsOf(leader).stream().anyMatch(found -> found.id() == ProblemId.CONFIG_WARNING);
         return degradationsOf(standby).stream()
                 .filter(found -> found.id() != ProblemId.CONFIG_WARNING || !leaderWarns)
                 .toList();

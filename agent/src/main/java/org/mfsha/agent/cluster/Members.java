@@ -36,7 +36,8 @@ import org.mfsha.core.NodeKind;
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
     private static final Problem REMOVED = ProblemId.NODE_REMOVED.local(
-            "the node was removed from the cluster, or its addition did not finish", "stop its agent (`systemctl disable --now mfsha`), or add it again"
+            "the node was removed from the cluster, or its addition did not finish",
+            "stop its agent (`systemctl disable --now mfsha`), or add it again"
                     + " (run `mfsha member add` on another node)");
 
     private final Object fileLock = new Object();
@@ -180,8 +181,8 @@ public final class Members {
             } catch (IOException | ConfigException e) {
                 LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
                 writeFailure = Optional.of(ProblemId.MEMBERSHIP_NOT_SAVED.local(
-                        file + " has an outdated membership and could not be updated (" + e.getMessage() + ")", "set "
-                                + configValues(current) + " in that file"));
+                        file + " has an outdated membership and could not be updated (" + e.getMessage() + ")",
+                        "set " + configValues(current) + " in that file"));
             }
         }
     }

@@ -251,8 +251,8 @@ public final class Network implements AutoCloseable {
         ClusterConfig cluster = members.cluster();
         if (!listenAddresses.equals(cluster.agentAddresses(cluster.self()))) {
             problems.add(ProblemId.ADDRESSES_CHANGED.local(
-                    "its addresses changed to " + cluster.self()
-                            + ", but its agent still listens on the old ones", "run `mfsha step-down && systemctl restart mfsha`"));
+                    "its addresses changed to " + cluster.self() + ", but its agent still listens on the old ones",
+                    "run `mfsha step-down && systemctl restart mfsha`"));
         }
         if (keys.all().size() > 1) {
             problems.add(ProblemId.KEY_ROTATION_UNFINISHED.local(
@@ -260,9 +260,12 @@ public final class Network implements AutoCloseable {
         }
         new TreeMap<>(transport.links()).forEach((name, links) -> {
             for (Link link : links.failed()) {
-                problems.add(ProblemId.LINK_FAILED.problem(name, name + " is unreachable at "
+                problems.add(ProblemId.LINK_FAILED.problem(
+                        name,
+                        name + " is unreachable at "
                                 + Addresses.format(link.remote().getAddress())
-                                + " but reachable through another network", "check cables, switches and firewalls between that address and "
+                                + " but reachable through another network",
+                        "check cables, switches and firewalls between that address and "
                                 + Addresses.format(link.local().getAddress())));
             }
         });

@@ -59,10 +59,11 @@ public final class PauseTracker {
     }
 
     private Optional<PauseNotice> describedBy(ReportTable reports) {
-        return mostAuthoritative().map(notice -> reports.latest(notice.leader().name())
-                .flatMap(NodeReport::pauseFailure)
-                .map(notice::describedAs)
-                .orElse(notice));
+        return mostAuthoritative()
+                .map(notice -> reports.latest(notice.leader().name())
+                        .flatMap(NodeReport::pauseFailure)
+                        .map(notice::describedAs)
+                        .orElse(notice));
     }
 
     private synchronized Stream<PauseNotice> fresh() {
@@ -88,8 +89,14 @@ public final class PauseTracker {
      * If mfsmaster itself has failed, the problem is an outage.
      */
     public Optional<Problem> problem(ReportTable reports) {
-        return describedBy(reports).flatMap(notice -> problem(notice).map(found -> new Problem(found.id(), found.subject(),
-"the cluster is paused " + status(notice).formatExpiry() + ", and " + found.summary(), found.detail(), found.remedy())));
+        return describedBy(reports)
+                .flatMap(notice -> problem(notice)
+                        .map(found -> new Problem(
+                                found.id(),
+                                found.subject(),
+                                "the cluster is paused " + status(notice).formatExpiry() + ", and " + found.summary(),
+                                found.detail(),
+                                found.remedy())));
     }
 
     private static PauseStatus status(PauseNotice notice) {
@@ -98,20 +105,34 @@ public final class PauseTracker {
                 notice.phase(),
                 Instant.ofEpochSecond(System.currentTimeMillis() / 1_000 + notice.remainingMillis() / 1_000),
                 notice.remainingMillis(),
-                notice.note(), problem(notice).map(Problem::text));
+                notice.note(),
+                problem(notice).map(Problem::text));
     }
 
     private static Optional<Problem> problem(PauseNotice notice) {
-String leader = notice.leader().name();
-if (!notice.problem().isEmpty()) {
-return Optional.of(ProblemId.MASTER_FAILED_DURING_PAUSE.problem(leader, leader + " reports: " + notice.problem() + ". No action is taken during a pause", "run `mfsha resume` to end the pause and let a standby take over"));
-}
-return switch (notice.phase()) {
-case VOTER_PAUSED -> Optional.of(ProblemId.FAILURE_DURING_PAUSE.problem(leader, leader + " is unreachable. It may still be serving, so no node takes over until the pause ends", "start its agent, and run `mfsha resume` to end the pause immediately"));
-case PAUSED -> notice.renewed() ? Optional.empty() : Optional.of(ProblemId.FAILURE_DURING_PAUSE.problem(leader, leader + " cannot reach a quorum. It continues to serve, but changes that "
-+ "it acknowledges may not be replicated. If this lasts until the "
-+ "pause ends, another node takes over without those changes", "restore its network before the pause ends"));
-case REQUESTING, ENDING -> Optional.empty();
+        String leader = notice.leader().name();
+        if (!notice.problem().isEmpty()) {
+            return Optional.of(ProblemId.MASTER_FAILED_DURING_PAUSE.problem(
+                    leader,
+                    leader + " reports: " + notice.problem() + ". No action is taken during a pause",
+                    "run `mfsha resume` to end the pause and let a standby take over"));
+        }
+        return switch (notice.phase()) {
+            case VOTER_PAUSED ->
+                Optional.of(ProblemId.FAILURE_DURING_PAUSE.problem(
+                        leader,
+                        leader + " is unreachable. It may still be serving, so no node takes over until the pause ends",
+                        "start its agent, and run `mfsha resume` to end the pause immediately"));
+            case PAUSED ->
+                notice.renewed()
+                        ? Optional.empty()
+                        : Optional.of(ProblemId.FAILURE_DURING_PAUSE.problem(
+                                leader,
+                                leader + " cannot reach a quorum. It continues to serve, but changes that "
+                                        + "it acknowledges may not be replicated. If this lasts until the "
+                                        + "pause ends, another node takes over without those changes",
+                                "restore its network before the pause ends"));
+            case REQUESTING, ENDING -> Optional.empty();
         };
     }
 }

@@ -243,7 +243,10 @@ public final class TakeoverHistory {
                         .reverted()
                         .filter(chunks ->
                                 chunks.mayLackWrites() && chunks.lastAt().isAfter(since))
-                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(Problem.CLUSTER, chunks.warning(takeover.leader()), "check these files, or restore them from a backup"))
+                        .map(chunks -> ProblemId.CHUNKS_REVERTED.problem(
+                                Problem.CLUSTER,
+                                chunks.warning(takeover.leader()),
+                                "check these files, or restore them from a backup"))
                         .stream())
                 .toList();
     }

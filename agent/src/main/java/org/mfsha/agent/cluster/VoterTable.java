@@ -103,14 +103,17 @@ public final class VoterTable {
         if (!lost && isBlankVoter(cluster, state) && !isNew(cluster)) {
             // Peers that remember a higher incarnation number drop this node's messages, so it cannot know which case
             // applies.
-            return List.of(ProblemId.NO_VOTER_STATE.local("the node has an empty voter state, and does not vote", "start all nodes of a new cluster, or add it with `mfsha member add`."
- + " If it was a member before, see " + GUIDE));
+            return List.of(ProblemId.NO_VOTER_STATE.local(
+                    "the node has an empty voter state, and does not vote",
+                    "start all nodes of a new cluster, or add it with `mfsha member add`."
+                            + " If it was a member before, see " + GUIDE));
         }
         return cluster.voters().stream()
                 .filter(node -> node.equals(cluster.self()) ? lost : isLost(node))
-                .map(node -> ProblemId.NO_VOTER_STATE.problem(node.name(), node.name()
-                        + " has lost its voter state and does not vote", "mount its DATA_PATH, or replace the node; see "
-                        + GUIDE))
+                .map(node -> ProblemId.NO_VOTER_STATE.problem(
+                        node.name(),
+                        node.name() + " has lost its voter state and does not vote",
+                        "mount its DATA_PATH, or replace the node; see " + GUIDE))
                 .toList();
     }
 }

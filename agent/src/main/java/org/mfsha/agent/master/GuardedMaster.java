@@ -51,9 +51,9 @@ public final class GuardedMaster implements AutoCloseable {
     private static final Duration SUSPEND_TIMEOUT = Duration.ofMillis(40);
 
     private static final Problem ADDRESS_MISSING = ProblemId.ADDRESS_MISSING.local(
-"the host has lost its node address or could not restore the virtual IP",
-"mfsmaster is suspended until both addresses are present",
-"check with `ip address`, and restore the host's own address");
+            "the host has lost its node address or could not restore the virtual IP",
+            "mfsmaster is suspended until both addresses are present",
+            "check with `ip address`, and restore the host's own address");
 
     /**
      * The log needs a size limit: with -f, mfsmaster copies every syslog message to its standard error for as long as
@@ -120,9 +120,9 @@ public final class GuardedMaster implements AutoCloseable {
         return interposer
                 .problem()
                 .map(reason -> ProblemId.INTERPOSER_INACTIVE.local(
-"the interposer is inactive, so mfsmaster's replies cannot be held",
-reason,
-"correct that, and restart the agent"));
+                        "the interposer is inactive, so mfsmaster's replies cannot be held",
+                        reason,
+                        "correct that, and restart the agent"));
     }
 
     /** Waits until mfsmaster has been started and returns its process id. */

@@ -71,8 +71,8 @@ public final class InterposerVerdict {
     /** Returns a problem if the library is in use without a passed self-test. Does not block. */
     public Optional<Problem> problem() {
         return pending.map(reason -> ProblemId.INTERPOSER_UNVERIFIED.local(
-"could not verify that the interposer holds mfsmaster's replies",
-reason,
-"correct that, and restart the agent if the problem remains"));
+                "could not verify that the interposer holds mfsmaster's replies",
+                reason,
+                "correct that, and restart the agent if the problem remains"));
     }
 }

@@ -102,8 +102,10 @@ public final class MasterProcess {
         String remedy = actual.isEmpty()
                 ? "wait until it has loaded its metadata"
                 : "set its real ports in mfsmaster.cfg on every candidate, and restart the agents that are running";
-        return Optional.of(ProblemId.CONFIG_ERROR.local("the unmanaged mfsmaster (pid " + pid() + ") listens on "
-                + (actual.isEmpty() ? "no port" : "the ports " + actual) + ", but mfsha would use " + expected , remedy));
+        return Optional.of(ProblemId.CONFIG_ERROR.local(
+                "the unmanaged mfsmaster (pid " + pid() + ") listens on "
+                        + (actual.isEmpty() ? "no port" : "the ports " + actual) + ", but mfsha would use " + expected,
+                remedy));
     }
 
     /** Prepares for {@link #kill} by finding the child processes, which is slow. */

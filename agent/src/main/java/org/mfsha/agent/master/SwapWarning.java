@@ -28,8 +28,8 @@ public final class SwapWarning {
             return Optional.empty();
         }
         return Optional.of(ProblemId.STANDBY_SWAPPED.local(
-(swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would"
- + " stall clients for longer",
-"set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the agent"));
+                (swapped >> 20) + " MiB of the standby's mfsmaster are swapped out, so a takeover would"
+                        + " stall clients for longer",
+                "set LOCK_MEMORY = 1 in mfsmaster.cfg, or add memory, and restart the agent"));
     }
 }

@@ -121,7 +121,8 @@ public final class ReplicaReport {
         return lifecycle
                 .state()
                 .ifServing()
-                .map(activeMaster -> new Serving(activeMaster.takeoverEpoch(), activeMaster.recovery(), Optional.of(activeMaster.fileSystem())));
+                .map(activeMaster -> new Serving(
+                        activeMaster.takeoverEpoch(), activeMaster.recovery(), Optional.of(activeMaster.fileSystem())));
     }
 
     /** Returns the address and mount point of each client session in this node's standby. */
@@ -154,11 +155,17 @@ public final class ReplicaReport {
     }
 
     /** Returns the problems of the loaded standby that would affect clients after a takeover. */
-List<Problem> standbyProblems() {
-return lifecycle.state().ifHot().stream().flatMap(standby -> Stream.of(standby.problem(), swapProblem(standby), standby.master().interposerProblem())).flatMap(Optional::stream).toList();
-}
+    List<Problem> standbyProblems() {
+        return lifecycle.state().ifHot().stream()
+                .flatMap(standby -> Stream.of(
+                        standby.problem(),
+                        swapProblem(standby),
+                        standby.master().interposerProblem()))
+                .flatMap(Optional::stream)
+                .toList();
+    }
 
-private static Optional<Problem> swapProblem(Standby standby) {
+    private static Optional<Problem> swapProblem(Standby standby) {
         try {
             return SwapWarning.forStandby(standby.pid(), Path.of("/proc"));
         } catch (IOException _) {

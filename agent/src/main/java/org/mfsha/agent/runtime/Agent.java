@@ -145,8 +145,7 @@ public final class Agent implements AutoCloseable {
                 new ProblemRegistry(config.cluster().self().name()),
                 failed);
 
-        this.readiness = new ReadinessMonitor(
-                cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
+        this.readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
         Optional<Candidate> candidate = Optional.empty();
         if (config.cluster().self().kind().hasReplica()) {
             Config current = members.config(); // The membership in the file may be outdated.

@@ -268,8 +268,11 @@ final class Candidate implements LocalNode {
         return readiness.results(
                 Optional.of(configSync),
                 virtualIpMonitor.hardwareAddresses(),
-                replica.leader().lease().recentTermination()
-                        .map(reason -> ProblemId.MASTER_TERMINATED.local(reason, "see `journalctl -u mfsha` on that node")));
+                replica.leader()
+                        .lease()
+                        .recentTermination()
+                        .map(reason ->
+                                ProblemId.MASTER_TERMINATED.local(reason, "see `journalctl -u mfsha` on that node")));
     }
 
     @Override

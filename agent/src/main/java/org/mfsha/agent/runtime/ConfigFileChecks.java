@@ -57,22 +57,24 @@ final class ConfigFileChecks implements ProblemSource {
     }
 
     /** @param root the root directory of the host's file system */
-    ConfigFileChecks(Supplier<Config> currentConfig,  Path root) {
+    ConfigFileChecks(Supplier<Config> currentConfig, Path root) {
         this.currentConfig = currentConfig;
         this.warnings = new CachingSupplier<>(config -> new ConfigReader().recheck(config));
         this.emergencySaves = new CachingSupplier<>(
                 config -> EmergencySavesCheck.of(root, config.master().cfg()));
     }
 
-@Override
-public List<Problem> problems() {
-Config config = currentConfig.get();
-List<Problem> problems = new ArrayList<>();
-warnings.get().forEach(warning -> problems.add(ConfigurationCheck.finding(warning)));
-if (config.cluster().self().kind().hasReplica()) {
-problems.addAll(MasterConfigCheck.of(config.master(), config.cluster().self().masterAddress()).findings());
-problems.addAll(emergencySaves.get().findings());
-}
-return problems;
-}
+    @Override
+    public List<Problem> problems() {
+        Config config = currentConfig.get();
+        List<Problem> problems = new ArrayList<>();
+        warnings.get().forEach(warning -> problems.add(ConfigurationCheck.finding(warning)));
+        if (config.cluster().self().kind().hasReplica()) {
+            problems.addAll(MasterConfigCheck.of(
+                            config.master(), config.cluster().self().masterAddress())
+                    .findings());
+            problems.addAll(emergencySaves.get().findings());
+        }
+        return problems;
+    }
 }

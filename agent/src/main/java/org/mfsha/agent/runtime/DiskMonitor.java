@@ -73,7 +73,8 @@ final class DiskMonitor {
                 ? Optional.of(ProblemId.DISK_FAILED.local(
                         "a write to its disk has been blocked for "
                                 + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
-                                + " s, so the node can neither vote nor take over", "check the storage that holds DATA_PATH"))
+                                + " s, so the node can neither vote nor take over",
+                        "check the storage that holds DATA_PATH"))
                 : problem;
     }
 
@@ -103,8 +104,8 @@ final class DiskMonitor {
                 LOG.log(Level.ERROR, "could not write to DATA_PATH", e);
             }
             problem = Optional.of(ProblemId.DISK_FAILED.local(
-                    "could not write to its disk (" + e.getMessage()
-                            + "), so its agent will exit when it has to vote", "make DATA_PATH writable"));
+                    "could not write to its disk (" + e.getMessage() + "), so its agent will exit when it has to vote",
+                    "make DATA_PATH writable"));
         } finally {
             writingSince = OptionalLong.empty();
         }
@@ -133,7 +134,7 @@ final class DiskMonitor {
         return freeBytes >= LOW_DISK_BYTES
                 ? Optional.empty()
                 : Optional.of(ProblemId.DISK_SPACE_LOW.local(
-                        "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath
-                                , "free some space, or the node will soon be unable to act as standby or leader"));
+                        "only " + ByteSize.format(freeBytes) + " of disk space is left in " + dataPath,
+                        "free some space, or the node will soon be unable to act as standby or leader"));
     }
 }

@@ -39,12 +39,15 @@ final class ProblemCollector {
      *
      * @param mismatchedPeers the nodes whose settings hash differs from this node's
      */
-    static List<Problem> list(List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
+    static List<Problem> list(
+            List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
         List<Problem> problems = new ArrayList<>();
         for (String peer : mismatchedPeers) {
             problems.add(ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
-                    peer, peer + " and this node ignore each other in elections because their "
-                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ", "make the settings identical and restart that node's agent"));
+                    peer,
+                    peer + " and this node ignore each other in elections because their "
+                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ",
+                    "make the settings identical and restart that node's agent"));
         }
         Optional<String> leader = StatusCollector.leader(nodes);
         for (NodeStatus node : nodes) {
@@ -54,26 +57,27 @@ final class ProblemCollector {
             // No node can be a hot standby before the adoption, and the status already advises it.
             problems.removeIf(problem -> problem.id() == ProblemId.STANDBY_NOT_READY);
         }
-        VersionsCheck.of(leader, nodes, Map.of())
-                .nextStep()
-                .ifPresent(problems::add);
+        VersionsCheck.of(leader, nodes, Map.of()).nextStep().ifPresent(problems::add);
         lastTakeover
                 .filter(takeover ->
                         System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
                 .flatMap(TakeoverRecord::appends)
                 .flatMap(AppendOutcome::fileWarning)
-                .ifPresent(warning ->
-                        problems.add(ProblemId.APPENDS_AT_RISK.problem(Problem.CLUSTER, "after the latest takeover, " + warning, "end any mfsmount that is still cut off with `kill -9`, and check these files")));
+                .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem(
+                        Problem.CLUSTER,
+                        "after the latest takeover, " + warning,
+                        "end any mfsmount that is still cut off with `kill -9`, and check these files")));
         lastTakeover
                 .filter(takeover -> takeover.lostCount() > 0
                         && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
                         && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(Problem.CLUSTER,
+                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
+                        Problem.CLUSTER,
                         takeover.lostCount()
                                 + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
                                 + " lost in the takeover of epoch "
-                                + takeover.epoch() , "run `mfsha history --lost " + takeover.epoch()
-                                + "` for details")));
+                                + takeover.epoch(),
+                        "run `mfsha history --lost " + takeover.epoch() + "` for details")));
         return List.copyOf(problems);
     }
 
@@ -87,47 +91,62 @@ final class ProblemCollector {
 
     private static Problem describe(RejectedPeer peer, ClusterConfig cluster) {
         String source = Addresses.format(peer.source());
-String subject = cluster.nodes().stream().filter(node -> node.hasAddress(peer.source())).findFirst().map(node -> node.name()).orElse(source);
+        String subject = cluster.nodes().stream()
+                .filter(node -> node.hasAddress(peer.source()))
+                .findFirst()
+                .map(node -> node.name())
+                .orElse(source);
         if (peer.reason() != DropReason.UNDECRYPTABLE) {
             return ProblemId.NO_VOTER_STATE.problem(
-                    subject, "ignoring messages from " + source + " (" + peer.count()
+                    subject,
+                    "ignoring messages from " + source + " (" + peer.count()
                             + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
-                            + " has lost its promises, or another agent uses the same node name", "see "
-                            + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
+                            + " has lost its promises, or another agent uses the same node name",
+                    "see " + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
         }
         if (cluster.hasNodeAt(peer.source())) {
             return ProblemId.KEY_MISMATCH.problem(
-                    subject, "could not decrypt messages from " + source + " (" + peer.count()
-                            + " so far)", "copy the cluster's key file to that node");
+                    subject,
+                    "could not decrypt messages from " + source + " (" + peer.count() + " so far)",
+                    "copy the cluster's key file to that node");
         }
         return ProblemId.KEY_MISMATCH.problem(
-                subject, source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
-                        + " so far)", "restrict access to AGENT_PORT to the cluster nodes");
+                subject,
+                source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
+                        + " so far)",
+                "restrict access to AGENT_PORT to the cluster nodes");
     }
 
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
         if (!node.reachable()) {
             problems.add(ProblemId.NODE_UNREACHABLE.problem(
-                    node.name(), node.name() + " is not reachable", "check that its agent is running (`systemctl status mfsha` on that node), that its network is up,"
- + " and that AGENT_PORT is open in all firewalls"));
+                    node.name(),
+                    node.name() + " is not reachable",
+                    "check that its agent is running (`systemctl status mfsha` on that node), that its network is up,"
+                            + " and that AGENT_PORT is open in all firewalls"));
         }
         if (node.role() == Role.SUPERSEDED) {
-            problems.add(ProblemId.NODE_SUPERSEDED.problem(node.name(),
-                    node.name()
-                            + " can no longer vote or serve, because a new cluster was forced without it", "see " + Guide.SECOND_SITE.section("When the old site returns")));
+            problems.add(ProblemId.NODE_SUPERSEDED.problem(
+                    node.name(),
+                    node.name() + " can no longer vote or serve, because a new cluster was forced without it",
+                    "see " + Guide.SECOND_SITE.section("When the old site returns")));
         }
         for (Problem degradation : node.degradations()) {
             problems.add(degradation.withId(degradation.id().onNode(isLeader)));
         }
         if (node.reachable()) {
             node.notReadyReason()
-                    .map(reason -> ProblemId.STANDBY_NOT_READY.problem(node.name(),
-                            node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason, "if this persists, read `journalctl -u mfsha` on " + node.name()))
+                    .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
+                            node.name(),
+                            node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason,
+                            "if this persists, read `journalctl -u mfsha` on " + node.name()))
                     .ifPresent(problems::add);
         }
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
-            problems.add(ProblemId.REPLICATION_LAG.problem(node.name(),
-                    node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader", "if this persists, check its network, disk and CPU load"));
+            problems.add(ProblemId.REPLICATION_LAG.problem(
+                    node.name(),
+                    node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader",
+                    "if this persists, check its network, disk and CPU load"));
         }
     }
 

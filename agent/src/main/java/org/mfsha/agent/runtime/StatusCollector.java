@@ -48,10 +48,14 @@ import org.mfsha.moosefs.wire.MooseVersion;
 /** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
 final class StatusCollector {
     private static final Problem NOT_SYNCHRONOUS = ProblemId.NOT_SYNCHRONOUS.problem(
-            Problem.CLUSTER, "synchronous replication is inactive because no standby is in sync: if the "
-                    + "leader's host fails now, the most recent acknowledged changes will be lost", "start or repair a standby, or wait until it has caught up");
+            Problem.CLUSTER,
+            "synchronous replication is inactive because no standby is in sync: if the "
+                    + "leader's host fails now, the most recent acknowledged changes will be lost",
+            "start or repair a standby, or wait until it has caught up");
     private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
-            Problem.CLUSTER, "clients are blocked because SYNCHRONOUS is strict and no standby is in sync", "start a standby, or set SYNCHRONOUS = on and run `mfsha reload` on the leader");
+            Problem.CLUSTER,
+            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",
+            "start a standby, or set SYNCHRONOUS = on and run `mfsha reload` on the leader");
     private static final Set<ProblemId> NETWORK_SYMPTOMS =
             Set.of(ProblemId.VIRTUAL_IP_UNREACHABLE, ProblemId.NO_CHUNKSERVERS);
 
@@ -65,11 +69,7 @@ final class StatusCollector {
     private final Supplier<List<Problem>> localProblems;
 
     /** @param localProblems supplies the problems that this agent's components report */
-    StatusCollector(
-            Cluster cluster,
-            LocalNode localNode,
-            PauseTracker pauses,
-            Supplier<List<Problem>> localProblems) {
+    StatusCollector(Cluster cluster, LocalNode localNode, PauseTracker pauses, Supplier<List<Problem>> localProblems) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.health = cluster.health();
@@ -279,8 +279,8 @@ final class StatusCollector {
         }
         return health.degradationsOf(leader).stream()
                 .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                .map(found ->
-                        found.withRemedy("check the host and the firewall of " + leader + ", or run `mfsha resume` once its agent is reachable"))
+                .map(found -> found.withRemedy("check the host and the firewall of " + leader
+                        + ", or run `mfsha resume` once its agent is reachable"))
                 .toList();
     }
 

@@ -34,9 +34,10 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
         boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
         try {
             problem = Optional.of(ProblemId.INTERNAL_ERROR.local(
-"internal error in thread " + thread.getName() + " (" + failure.getClass().getSimpleName() + ")",
-"the protection that this thread provides may have ended",
-"report it with the agent's log, and restart the agent"));
+                    "internal error in thread " + thread.getName() + " ("
+                            + failure.getClass().getSimpleName() + ")",
+                    "the protection that this thread provides may have ended",
+                    "report it with the agent's log, and restart the agent"));
             LOG.log(
                     Level.ERROR,
                     "internal error in thread " + thread.getName() + (fatal ? "; the agent exits" : ""),

@@ -15,7 +15,8 @@ import org.mfsha.agent.cluster.status.ProblemId;
  */
 final class UpgradeDetector {
     private static final Problem REPLACED = ProblemId.AGENT_OUTDATED.local(
-            "the mfsha installation has changed, but the agent still runs the old version", "restart it with `mfsha step-down && systemctl restart mfsha`");
+            "the mfsha installation has changed, but the agent still runs the old version",
+            "restart it with `mfsha step-down && systemctl restart mfsha`");
 
     private final Optional<Path> markerFile;
     private final String identity;

@@ -111,16 +111,23 @@ final class AbsentPeers {
     Optional<Problem> update(Collection<Peer> connected, Duration elapsed) {
         removeReconnected(connected);
         awaitsPeers = !absent.isEmpty() && elapsed.compareTo(MAX_REPORT_DURATION) < 0;
-        List<String> clients = absent.stream().filter(peer -> peer.kind().equals(CLIENT)).map(Peer::address).distinct().sorted().toList();
+        List<String> clients = absent.stream()
+                .filter(peer -> peer.kind().equals(CLIENT))
+                .map(Peer::address)
+                .distinct()
+                .sorted()
+                .toList();
         if (!awaitsPeers || clients.isEmpty() || elapsed.compareTo(GRACE_PERIOD) < 0) {
             return Optional.empty();
         }
         String names = PeerCounts.firstOf(clients.stream().map(hostName), clients.size());
         boolean isOne = clients.size() == 1;
-        return Optional.of(ProblemId.HOSTS_NOT_RECONNECTED.problem(
-                isOne ? names : Problem.CLUSTER,
-                names + (isOne ? " has" : " have") + " not reconnected to mfsmaster since the takeover",
-                "check that these clients are up and can reach the virtual IP; no action is needed for a retired host"));
+        return Optional.of(
+                ProblemId.HOSTS_NOT_RECONNECTED.problem(
+                        isOne ? names : Problem.CLUSTER,
+                        names + (isOne ? " has" : " have") + " not reconnected to mfsmaster since the takeover",
+                        "check that these clients are up and can reach the virtual IP;"
+                                + " no action is needed for a retired host"));
     }
 
     private void removeReconnected(Collection<Peer> connected) {

@@ -245,9 +245,7 @@ public final class ActiveMaster implements AutoCloseable {
                 ? cluster.stepDown()
                         .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
                         .map(refusal -> ProblemId.REPLIES_LOST.local(
-effect,
-"a switchover would end that, but " + refusal,
-"restore a standby, or wait"))
+                                effect, "a switchover would end that, but " + refusal, "restore a standby, or wait"))
                 : Optional.empty();
     }
 

@@ -167,7 +167,8 @@ final class ChunkMonitor implements LeaderTask {
                     known.chunksOnAbsentServers(list, chunks),
                     known.hasCountedLostChunks(),
                     known.keepsCopiesApart());
-            ChunkHealth.Report latest = health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
+            ChunkHealth.Report latest =
+                    health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
             report = Optional.of(latest);
             found.addAll(latest.problems());
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
@@ -194,15 +195,17 @@ final class ChunkMonitor implements LeaderTask {
 
     private static Problem interference(PlaceholderPolicy.Interference kind) {
         return switch (kind) {
-            case MARKED_DISK -> ProblemId.PLACEHOLDERS_INTERFERE.problem(
-                    Problem.CLUSTER,
-                    "MooseFS may not empty a marked disk until all chunkservers are connected and all"
-                            + " chunks have their copies",
-                    "start any absent chunkserver, or remove it from MooseFS's list");
-            case UNREACHABLE_GOAL -> ProblemId.PLACEHOLDERS_INTERFERE.problem(
-                    Problem.CLUSTER,
-                    "a goal exceeds the number of chunkservers, which can stop repairs and delay shared writes",
-                    "start any absent chunkserver, or lower that goal");
+            case MARKED_DISK ->
+                ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                        Problem.CLUSTER,
+                        "MooseFS may not empty a marked disk until all chunkservers are connected and all"
+                                + " chunks have their copies",
+                        "start any absent chunkserver, or remove it from MooseFS's list");
+            case UNREACHABLE_GOAL ->
+                ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                        Problem.CLUSTER,
+                        "a goal exceeds the number of chunkservers, which can stop repairs and delay shared writes",
+                        "start any absent chunkserver, or lower that goal");
         };
     }
 

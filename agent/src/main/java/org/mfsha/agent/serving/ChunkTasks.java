@@ -16,7 +16,11 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */
 record ChunkTasks(
-        Placeholders placeholders, ChunkMonitor monitor, DeletionVerifier verifier, UnverifiedChunks unverified, HostNames hostNames)
+        Placeholders placeholders,
+        ChunkMonitor monitor,
+        DeletionVerifier verifier,
+        UnverifiedChunks unverified,
+        HostNames hostNames)
         implements Recovery.ChunkJobs {
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
     static ChunkTasks of(

@@ -67,9 +67,9 @@ final class ChunkserverWatch {
             return Optional.empty();
         }
         return Optional.of(ProblemId.NO_CHUNKSERVERS.problem(
-Problem.CLUSTER,
-"no chunkserver is connected to mfsmaster, so clients can neither read nor write files",
-"check that the chunkservers are running, and that they can reach the virtual IP"));
+                Problem.CLUSTER,
+                "no chunkserver is connected to mfsmaster, so clients can neither read nor write files",
+                "check that the chunkservers are running, and that they can reach the virtual IP"));
     }
 
     /** Returns a problem while no chunkserver is connected. */

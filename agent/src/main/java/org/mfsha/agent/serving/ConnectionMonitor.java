@@ -94,9 +94,10 @@ final class ConnectionMonitor implements LeaderTask {
      * a successor, or no chunkserver is connected.
      */
     @Override
-public List<Problem> problems() {
-return Stream.concat(switchoverProblem.stream(), chunkservers.problem().stream()).toList();
-}
+    public List<Problem> problems() {
+        return Stream.concat(switchoverProblem.stream(), chunkservers.problem().stream())
+                .toList();
+    }
 
     /** Requests mfsmaster's list of chunkservers. May be called by any thread. */
     ChunkserverList listChunkservers() throws IOException {
@@ -151,9 +152,9 @@ return Stream.concat(switchoverProblem.stream(), chunkservers.problem().stream()
                 .reportImpaired(Cause.ISOLATED, Optional.empty(), lasted, cause)
                 .filter(refusal -> !refusal.isEmpty() && lasted.compareTo(MIN_REPORTED_ISOLATION) >= 0)
                 .map(refusal -> ProblemId.LEADER_ISOLATED.local(
-cause + "; no other node can take over",
-refusal,
-"repair the leader's network, or make a standby ready")));
+                        cause + "; no other node can take over",
+                        refusal,
+                        "repair the leader's network, or make a standby ready")));
         if (switchoverProblem.isEmpty()) {
             problem.ifPresent(found -> LOG.log(Level.ERROR, found.message()));
         }

@@ -182,10 +182,12 @@ final class DeletionVerifier implements LeaderTask {
     @Override
     public synchronized List<Problem> problems() {
         Set<String> overdue = check.overdueChunkservers(record.inherited(), BootClock.nanos());
-        return overdue.isEmpty() ? List.of() : List.of(ProblemId.DELETIONS_UNVERIFIED.problem(
-Problem.CLUSTER,
-"chunkservers " + String.join(", ", overdue) + " have not confirmed interrupted deletions,"
- + " so mfsmaster may count copies that do not exist",
-"check their disks, and that the leader can connect to them"));
-}
+        return overdue.isEmpty()
+                ? List.of()
+                : List.of(ProblemId.DELETIONS_UNVERIFIED.problem(
+                        Problem.CLUSTER,
+                        "chunkservers " + String.join(", ", overdue) + " have not confirmed interrupted deletions,"
+                                + " so mfsmaster may count copies that do not exist",
+                        "check their disks, and that the leader can connect to them"));
+    }
 }

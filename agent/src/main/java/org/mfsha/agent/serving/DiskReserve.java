@@ -181,12 +181,13 @@ final class DiskReserve implements LeaderTask {
      * no switchover is possible.
      */
     @Override
-public List<Problem> problems() {
-String blocker = switchoverBlocker.map(reason -> "no other node can take over: " + reason).orElse("");
-return diskProblem().stream().map(summary -> ProblemId.LEADER_DISK_FULL.local(
-summary,
-blocker,
-"free disk space in DATA_PATH")).toList();
+    public List<Problem> problems() {
+        String blocker = switchoverBlocker
+                .map(reason -> "no other node can take over: " + reason)
+                .orElse("");
+        return diskProblem().stream()
+                .map(summary -> ProblemId.LEADER_DISK_FULL.local(summary, blocker, "free disk space in DATA_PATH"))
+                .toList();
     }
 
     private Optional<String> diskProblem() {

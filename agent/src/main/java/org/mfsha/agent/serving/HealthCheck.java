@@ -96,18 +96,18 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
     }
 
     /** Returns a problem if mfsmaster has been busy with a single request for a long time, or if it hangs. */
-@Override
-public List<Problem> problems() {
-Optional<Problem> busy = busyFor.map(duration -> ProblemId.MASTER_BUSY.local(
-"mfsmaster has been busy with a single request for " + duration.toSeconds()
- + " s, and all clients are waiting",
-"wait, because a snapshot or a recursive operation on many files can take this long"));
-return Stream.concat(busy.stream(), toleratedHang.stream()).toList();
-}
+    @Override
+    public List<Problem> problems() {
+        Optional<Problem> busy = busyFor.map(duration -> ProblemId.MASTER_BUSY.local(
+                "mfsmaster has been busy with a single request for " + duration.toSeconds()
+                        + " s, and all clients are waiting",
+                "wait, because a snapshot or a recursive operation on many files can take this long"));
+        return Stream.concat(busy.stream(), toleratedHang.stream()).toList();
+    }
 
-/** Returns whether mfsmaster hangs, but killing it would not help yet. */
-boolean isHangTolerated() {
-return toleratedHang.isPresent();
+    /** Returns whether mfsmaster hangs, but killing it would not help yet. */
+    boolean isHangTolerated() {
+        return toleratedHang.isPresent();
     }
 
     /** Returns the time since mfsmaster's last reply if the latest probe failed for any reason, and zero otherwise. */
@@ -155,9 +155,7 @@ return toleratedHang.isPresent();
         Optional<Problem> hang = whileHung
                 .onHang(description, lasted)
                 .map(reason -> ProblemId.MASTER_HUNG.local(
-description + ", and all clients are waiting",
-reason,
-"check its disk with `journalctl -k`"));
+                        description + ", and all clients are waiting", reason, "check its disk with `journalctl -k`"));
         if (toleratedHang.isEmpty()) {
             hang.ifPresent(found -> LOG.log(Level.ERROR, found.message()));
         }

@@ -97,8 +97,8 @@ final class LeaderLog implements ChangelogSink {
                         + "in mfsmaster's files and on the standbys");
         return failure.map(reason -> "could not write the leader log, so the latest entries exist "
                         + "only in mfsmaster's files and on the standbys: " + reason)
-                .or(() -> gap).map(summary -> ProblemId.LEADER_LOG_INCOMPLETE.local(
-summary,
-"check the disk of DATA_PATH, and keep the standbys running"));
+                .or(() -> gap)
+                .map(summary -> ProblemId.LEADER_LOG_INCOMPLETE.local(
+                        summary, "check the disk of DATA_PATH, and keep the standbys running"));
     }
 }

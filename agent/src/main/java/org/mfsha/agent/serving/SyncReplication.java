@@ -232,19 +232,21 @@ public final class SyncReplication {
         return waitForStandbys(now)
                 .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
                 .map(_ -> ProblemId.CLIENTS_BLOCKED.problem(
-Problem.CLUSTER,
-"clients are waiting for a standby because SYNCHRONOUS is strict",
-"restore a standby, or set SYNCHRONOUS to on and run `mfsha reload` on the leader"));
+                        Problem.CLUSTER,
+                        "clients are waiting for a standby because SYNCHRONOUS is strict",
+                        "restore a standby, or set SYNCHRONOUS to on and run `mfsha reload` on the leader"));
     }
 
     /** Returns a problem about each standby that slows the clients, or is left out for that reason. */
     synchronized List<Problem> slowStandbys() {
-List<Problem> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         for (NodeId standby : slots) {
             String effect = loggedStandbys.contains(standby) ? "which slows all clients" : "so it is not synchronous";
             standbys.slownessNanos(standby)
-                    .ifPresent(latency -> problems.add(ProblemId.REPLICATION_LAG.problem(standby.name(), standby + " needs " + latency / 1_000_000
-                            + " ms to acknowledge a change, " + effect , "check its network and its load")));
+                    .ifPresent(latency -> problems.add(ProblemId.REPLICATION_LAG.problem(
+                            standby.name(),
+                            standby + " needs " + latency / 1_000_000 + " ms to acknowledge a change, " + effect,
+                            "check its network and its load")));
         }
         return problems;
     }

@@ -92,6 +92,8 @@ final class UnverifiedChunks implements LeaderTask {
                 : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
                         + "; the leader's log names the files";
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(
-                Problem.CLUSTER, missing + " chunks have no valid copy, and " + cause, "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair"));
+                Problem.CLUSTER,
+                missing + " chunks have no valid copy, and " + cause,
+                "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair"));
     }
 }

@@ -176,13 +176,17 @@ final class ArchitectureTest {
     }
 
     /** Operators may silence this ID. A failure that can lose data needs an ID of its own. */
-@Test
-void onlyHarmlessFailuresAreReportedAsTaskFailed() {
-assertThat(accesses(access -> isTo(access, ProblemId.class, "TASK_FAILED")).map(JavaAccess::getOriginOwner).filter(owner -> !owner.getPackageName().equals(ProblemId.class.getPackageName())).map(owner -> owner.getSimpleName())).containsOnly("RetryUntilDone", "RegistrationMonitor");
-}
+    @Test
+    void onlyHarmlessFailuresAreReportedAsTaskFailed() {
+        assertThat(accesses(access -> isTo(access, ProblemId.class, "TASK_FAILED"))
+                        .map(JavaAccess::getOriginOwner)
+                        .filter(owner -> !owner.getPackageName().equals(ProblemId.class.getPackageName()))
+                        .map(owner -> owner.getSimpleName()))
+                .containsOnly("RetryUntilDone", "RegistrationMonitor");
+    }
 
-@Test
-void onlyWorkersCreatesThreads() {
+    @Test
+    void onlyWorkersCreatesThreads() {
         noClasses()
                 .that()
                 .resideInAPackage("org.mfsha.agent..")

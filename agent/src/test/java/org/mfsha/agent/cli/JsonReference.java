@@ -27,8 +27,8 @@ final class JsonReference {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.*?)(?= @param |$)");
 
-    private final List<Class<?>> records = new ArrayList<>(
-            List.of(Status.class, TakeoverRecord.class, LostChangeList.class, VerificationRun.class));
+    private final List<Class<?>> records =
+            new ArrayList<>(List.of(Status.class, TakeoverRecord.class, LostChangeList.class, VerificationRun.class));
 
     void describe(Page page) throws IOException {
         page.section("JSON output")

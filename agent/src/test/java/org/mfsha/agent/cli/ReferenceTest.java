@@ -66,7 +66,8 @@ final class ReferenceTest {
                     .filter(finding -> finding.severity() == severity)
                     .forEach(finding -> page.item(
                             finding.id().label(),
-                            finding.id().local(
+                            finding.id()
+                                    .local(
                                             finding.summary(),
                                             finding.detail().lines().findFirst().orElse(""),
                                             finding.remedy())

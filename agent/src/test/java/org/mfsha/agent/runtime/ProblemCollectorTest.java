@@ -62,7 +62,8 @@ final class ProblemCollectorTest {
 
     @Test
     void reportsUnreachableNode() {
-        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.list(
+                        List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
                 .singleElement()
                 .asString()
                 .contains("c is not reachable");
@@ -73,7 +74,9 @@ final class ProblemCollectorTest {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
         assertThat(ProblemCollector.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
-                .filteredOn(problem -> problem.id() == ProblemId.STANDBY_NOT_READY).map(Problem::headline).containsExactly("b is not a hot standby: loading metadata");
+                .filteredOn(problem -> problem.id() == ProblemId.STANDBY_NOT_READY)
+                .map(Problem::headline)
+                .containsExactly("b is not a hot standby: loading metadata");
     }
 
     @Test
@@ -136,7 +139,10 @@ final class ProblemCollectorTest {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
 
         assertThat(ProblemCollector.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
-                .singleElement().returns(ProblemId.REPLICATION_LAG, Problem::id).returns("b", Problem::subject).returns("b is 10001 changelog entries behind the leader", Problem::summary);
+                .singleElement()
+                .returns(ProblemId.REPLICATION_LAG, Problem::id)
+                .returns("b", Problem::subject)
+                .returns("b is 10001 changelog entries behind the leader", Problem::summary);
     }
 
     private static TakeoverRecord takeoverWithLostChanges(Duration age) {
@@ -164,8 +170,9 @@ final class ProblemCollectorTest {
         assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
                 .singleElement()
                 .asString()
-                .contains("2 changelog entries were lost in the takeover of epoch "
-                        + "9", "run `mfsha history --lost 9` for details");
+                .contains(
+                        "2 changelog entries were lost in the takeover of epoch " + "9",
+                        "run `mfsha history --lost 9` for details");
         assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
                 .isEmpty();
     }
@@ -173,9 +180,9 @@ final class ProblemCollectorTest {
     @Test
     void reportsMasterPortsChangedSinceAgentStart() throws IOException {
         Files.writeString(masterCfg, "MATOCL_LISTEN_PORT = 9521\n");
-Config config = config(List.of());
+        Config config = config(List.of());
 
-assertThat(new ConfigFileChecks(() -> config, directory).problems())
+        assertThat(new ConfigFileChecks(() -> config, directory).problems())
                 .singleElement()
                 .asString()
                 .contains(
@@ -190,7 +197,9 @@ assertThat(new ConfigFileChecks(() -> config, directory).problems())
         var warned = new ConfigFileChecks(() -> config, directory);
 
         assertThat(warned.problems())
-                .singleElement().returns(ProblemId.CONFIG_ERROR, Problem::id).returns(WARNING.toString(), Problem::message);
+                .singleElement()
+                .returns(ProblemId.CONFIG_ERROR, Problem::id)
+                .returns(WARNING.toString(), Problem::message);
     }
 
     @Test

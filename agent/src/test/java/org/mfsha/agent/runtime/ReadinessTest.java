@@ -69,8 +69,7 @@ final class ReadinessTest {
     }
 
     private void receiveHeartbeat(Role role, long clockOffsetMillis) {
-        PeerStatus status =
-                PeerStatuses.full(role, POSITION, System.currentTimeMillis() + clockOffsetMillis, "");
+        PeerStatus status = PeerStatuses.full(role, POSITION, System.currentTimeMillis() + clockOffsetMillis, "");
         node.cluster.peers().accept(CandidateFixture.PREVIOUS_LEADER, 1, status, true);
     }
 
@@ -169,7 +168,10 @@ final class ReadinessTest {
 
         assertThat(reported())
                 .containsExactly(ProblemId.DISK_FAILED, ProblemId.MASTER_BUSY, ProblemId.NODE_UNREACHABLE);
-        assertThat(monitor.results(Optional.of(sync), List.of(), Optional.empty()).health().flags()).isEmpty();
+        assertThat(monitor.results(Optional.of(sync), List.of(), Optional.empty())
+                        .health()
+                        .flags())
+                .isEmpty();
     }
 
     private StatusCollector collector() {
@@ -191,8 +193,7 @@ final class ReadinessTest {
     })
     void statusBlamesTheNetworkOnlyIfNothingElseExplainsTheSilence(ProblemId other, boolean blamed) {
         StatusCollector collector = collector();
-        var found =
-                List.of(other.problem("m1", "", ""), ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", ""));
+        var found = List.of(other.problem("m1", "", ""), ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m1", "", ""));
 
         Await.asserted(
                 "the status",
@@ -248,7 +249,8 @@ final class ReadinessTest {
 
             Await.asserted("the failed checks", REPORT_TIMEOUT, () -> {
                 receiveHeartbeat(Role.LEADER, 0);
-                assertThat(failedChecks(Stream.concat(node.cluster.problems().list().stream(), sync.problems().stream())))
+                assertThat(failedChecks(
+                                Stream.concat(node.cluster.problems().list().stream(), sync.problems().stream())))
                         .contains("could not check whether the leader", "could not check the MooseFS configuration");
             });
         }
@@ -264,7 +266,8 @@ final class ReadinessTest {
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
             PeerStatuses.report(node.cluster.health(), "m1", NodeReport.of(found));
-            assertThat(failedChecks(node.cluster.problems().list().stream())).contains("reach the candidates: no list of connections");
+            assertThat(failedChecks(node.cluster.problems().list().stream()))
+                    .contains("reach the candidates: no list of connections");
         });
     }
 

@@ -31,7 +31,7 @@ final class LeaderLogTest {
 
             assertThat(leaderLog.nextVersion()).isEqualTo(22);
             assertThat(leaderLog.problem()).get().asString().contains("before version 20");
-        assertThat(leaderLog.problem()).map(Problem::id).contains(ProblemId.LEADER_LOG_INCOMPLETE);
+            assertThat(leaderLog.problem()).map(Problem::id).contains(ProblemId.LEADER_LOG_INCOMPLETE);
             leaderLog.dropBefore(19);
             assertThat(leaderLog.problem()).isPresent();
             leaderLog.dropBefore(20);

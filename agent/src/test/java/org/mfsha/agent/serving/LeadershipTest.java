@@ -75,19 +75,19 @@ final class LeadershipTest {
     }
 
     @Test
-void problemsAreListedOnlyUntilTheLeadershipEnds() throws IOException {
-var registry = new ProblemRegistry("m1");
-var reserve = new DiskReserve(List.of(), () -> true, _ -> Optional.empty());
-var leadership = new Leadership(ended, List.of(new Entry("task", Kind.VIRTUAL, reserve)), List.of());
-leadership.register(registry, () -> List.of(ProblemId.TASK_FAILED.local("summary", "remedy")));
-assertThat(registry.list()).map(Problem::id).containsExactly(ProblemId.LEADER_DISK_FULL, ProblemId.TASK_FAILED);
+    void problemsAreListedOnlyUntilTheLeadershipEnds() throws IOException {
+        var registry = new ProblemRegistry("m1");
+        var reserve = new DiskReserve(List.of(), () -> true, _ -> Optional.empty());
+        var leadership = new Leadership(ended, List.of(new Entry("task", Kind.VIRTUAL, reserve)), List.of());
+        leadership.register(registry, () -> List.of(ProblemId.TASK_FAILED.local("summary", "remedy")));
+        assertThat(registry.list()).map(Problem::id).containsExactly(ProblemId.LEADER_DISK_FULL, ProblemId.TASK_FAILED);
 
-leadership.close();
+        leadership.close();
 
-assertThat(registry.list()).isEmpty();
-}
+        assertThat(registry.list()).isEmpty();
+    }
 
-private Leadership start(Kind kind, IntFunction<Optional<Duration>> rounds) {
+    private Leadership start(Kind kind, IntFunction<Optional<Duration>> rounds) {
         var task = new LeaderTask() {
             private int round;
 

@@ -27,7 +27,10 @@ final class RetryUntilDoneTest {
         });
 
         assertThat(attempts).hasValue(3);
-        assertThat(reported).hasSize(2).allMatch(message -> message.startsWith("could not repair chunks: no space left; the agent is retrying"));
+        assertThat(reported)
+                .hasSize(2)
+                .allMatch(
+                        message -> message.startsWith("could not repair chunks: no space left; the agent is retrying"));
         assertThat(retries.problems()).isEmpty();
     }
 

@@ -178,12 +178,16 @@ final class ReadinessLabTest extends SharedClusterTests {
         assertThat(invalid.exit()).isOne();
         assertThat(invalid.output()).contains("nothing was changed", standby + ": ", "no-such-user");
         String restricted = "10.77.0.71 / rw,alldirs,admin,maproot=0:0\n10.77.0.72 / ro\n";
-Commands.Result refused = apply(standby, restricted);
-assertThat(refused.exit()).isOne();
-assertThat(refused.output()).containsPattern("10.77.0.72:.* would lose the right to write").doesNotContain("10.77.0.71:");
-Files.writeString(host(leader).etc("mfsexports.cfg"), "10.78.0.0/24 / rw\n");
-assertThat(cluster.mfsha(leader, "apply", "--dry-run").output()).containsPattern("10.77.0.71:.* would be locked out").contains("--allow-outage");
-Files.createFile(removed.resolve("still-allowed"));
+        Commands.Result refused = apply(standby, restricted);
+        assertThat(refused.exit()).isOne();
+        assertThat(refused.output())
+                .containsPattern("10.77.0.72:.* would lose the right to write")
+                .doesNotContain("10.77.0.71:");
+        Files.writeString(host(leader).etc("mfsexports.cfg"), "10.78.0.0/24 / rw\n");
+        assertThat(cluster.mfsha(leader, "apply", "--dry-run").output())
+                .containsPattern("10.77.0.71:.* would be locked out")
+                .contains("--allow-outage");
+        Files.createFile(removed.resolve("still-allowed"));
 
         Commands.Result applied = cluster.mfsha(standby, "apply", "--allow-outage");
         long writer = Commands.start(

@@ -16,10 +16,20 @@ final class ExportOptions {
     /** The options of a line that states none. */
     static final ExportOptions NONE = new ExportOptions(Map.of());
 
-    private enum Key { WRITABLE, WRITE_DISABLED, ALL_DIRECTORIES, ADMIN, MAP_ROOT, MAP_ALL, PASSWORD, MIN_VERSION }
+    private enum Key {
+        WRITABLE,
+        WRITE_DISABLED,
+        ALL_DIRECTORIES,
+        ADMIN,
+        MAP_ROOT,
+        MAP_ALL,
+        PASSWORD,
+        MIN_VERSION
+    }
 
     /** mfsmaster ignores these in an export of the trash, unless a line {@code DEFAULTS} has set them. */
-    private static final Set<String> NOT_FOR_TRASH = Set.of("alldirs", "admin", "canchangequota", "maproot=", "mapall=");
+    private static final Set<String> NOT_FOR_TRASH =
+            Set.of("alldirs", "admin", "canchangequota", "maproot=", "mapall=");
 
     private final Map<Key, String> values;
 
@@ -58,7 +68,8 @@ final class ExportOptions {
             case "maproot=" -> values.put(Key.MAP_ROOT, value);
             case "mapall=" -> values.put(Key.MAP_ALL, value);
             case "password=" -> values.put(Key.PASSWORD, md5(value));
-            case "md5pass=" -> values.put(Key.PASSWORD, HexFormat.of().formatHex(HexFormat.of().parseHex(value)));
+            case "md5pass=" ->
+                values.put(Key.PASSWORD, HexFormat.of().formatHex(HexFormat.of().parseHex(value)));
             case "minversion=" -> values.put(Key.MIN_VERSION, Integer.toString(version(value)));
             case "disable=" -> {
                 if (Stream.of(value.split(":", -1)).map(String::strip).anyMatch("write"::equals)) {
@@ -71,7 +82,8 @@ final class ExportOptions {
 
     private static String md5(String password) {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("MD5").digest(password.getBytes(StandardCharsets.ISO_8859_1)));
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("MD5").digest(password.getBytes(StandardCharsets.ISO_8859_1)));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("MD5 is not available in this Java runtime", e);
         }
@@ -79,7 +91,10 @@ final class ExportOptions {
 
     /** Unlike a client, mfsmaster does not double the last number (exports.c, 3.0.117 to 4.59.2). */
     private static int version(String text) {
-        return Stream.of((text + ".0.0").split("\\.", -1)).limit(3).mapToInt(Integer::parseInt).reduce(0, (high, low) -> (high << Byte.SIZE) + low);
+        return Stream.of((text + ".0.0").split("\\.", -1))
+                .limit(3)
+                .mapToInt(Integer::parseInt)
+                .reduce(0, (high, low) -> (high << Byte.SIZE) + low);
     }
 
     boolean readOnly() {
@@ -96,7 +111,8 @@ final class ExportOptions {
 
     /** Returns whether the client's root user is mapped to the user ID 0. */
     boolean keepsRoot() {
-        return values.getOrDefault(Key.MAP_ROOT, values.getOrDefault(Key.MAP_ALL, "999")).matches("0*(:.*)?");
+        return values.getOrDefault(Key.MAP_ROOT, values.getOrDefault(Key.MAP_ALL, "999"))
+                .matches("0*(:.*)?");
     }
 
     Optional<String> password() {

@@ -88,12 +88,17 @@ public final class ExportTable {
     private static Entry entry(AddressRange clients, String rest, ExportOptions defaults) {
         String[] fields = rest.split("[ \t]+", 2);
         var directory = new String(fields[0].getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
-        return new Entry(clients, normalize(directory), defaults.with(fields.length > 1 ? fields[1] : "", directory.equals(TRASH)));
+        return new Entry(
+                clients,
+                normalize(directory),
+                defaults.with(fields.length > 1 ? fields[1] : "", directory.equals(TRASH)));
     }
 
     /** Returns a path with one leading slash and no trailing one. The root directory becomes the empty string. */
     private static String normalize(String directory) {
-        return directory.equals(TRASH) ? TRASH : ("/" + directory).replaceFirst("^/+", "/").replaceFirst("/+\\z", "");
+        return directory.equals(TRASH)
+                ? TRASH
+                : ("/" + directory).replaceFirst("^/+", "/").replaceFirst("/+\\z", "");
     }
 
     /** Returns whether any entry applies to an IPv4 address, whatever it mounts. */
@@ -103,12 +108,15 @@ public final class ExportTable {
 
     /** Returns the digests of the passwords that apply to an IPv4 address. They are as secret as the passwords. */
     public Set<String> passwords(InetAddress client) {
-        return entries.stream().filter(entry -> entry.clients.contains(client)).flatMap(entry -> entry.options.password().stream()).collect(Collectors.toSet());
+        return entries.stream()
+                .filter(entry -> entry.clients.contains(client))
+                .flatMap(entry -> entry.options.password().stream())
+                .collect(Collectors.toSet());
     }
 
     /** Returns the rights that a mount gets when it registers. */
     public Rights rightsOf(Request request) {
-String mounted = normalize(request.directory());
+        String mounted = normalize(request.directory());
         return entries.stream()
                 .filter(entry -> entry.appliesTo(request, mounted))
                 .reduce((chosen, next) -> next.replaces(chosen) ? next : chosen)

@@ -8,7 +8,7 @@ import java.util.List;
 public record ClientList(List<Client> clients) {
     private static final int READ_ONLY = 1;
 
-/** Copies the list. */
+    /** Copies the list. */
     public ClientList {
         clients = List.copyOf(clients);
     }
@@ -23,15 +23,27 @@ public record ClientList(List<Client> clients) {
      * @param directory the current path of the mounted directory, or a dot for the trash; not sanitized
      * @param readOnly whether its export is read-only
      */
-    public record Client(long session, String address, MooseVersion version, String mountPoint, String directory, boolean readOnly) {}
+    public record Client(
+            long session,
+            String address,
+            MooseVersion version,
+            String mountPoint,
+            String directory,
+            boolean readOnly) {}
 
     static ClientList parse(Packet packet, String peer) throws ProtocolException {
         PayloadReader in = new PayloadReader("client list from " + peer, packet);
         int counters = in.u16();
         List<Client> clients = new ArrayList<>();
         while (in.remaining() > 0) {
-            clients.add(new Client(in.u32(), Ipv4.dotted(in.i32()), MooseVersion.ofWire(in.i32()), SessionList.printable(in.bytes(in.length())), new String(in.bytes(in.length()), StandardCharsets.UTF_8), (in.u8() & READ_ONLY) != 0));
-in.skip(4 * 4 + counters * 8); // mapped ids, operation counts of the current and the previous hour
+            clients.add(new Client(
+                    in.u32(),
+                    Ipv4.dotted(in.i32()),
+                    MooseVersion.ofWire(in.i32()),
+                    SessionList.printable(in.bytes(in.length())),
+                    new String(in.bytes(in.length()), StandardCharsets.UTF_8),
+                    (in.u8() & READ_ONLY) != 0));
+            in.skip(4 * 4 + counters * 8); // mapped ids, operation counts of the current and the previous hour
         }
         return new ClientList(clients);
     }

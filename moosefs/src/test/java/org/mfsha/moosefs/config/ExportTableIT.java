@@ -43,17 +43,57 @@ final class ExportTableIT {
     // A new file system of MooseFS 4 refuses clients of MooseFS 3, whatever its exports are.
     private static final int VERSION = new MooseVersion(4, 57, 5).toWire();
     private static final int NETWORKS = 60;
-    private static final List<String> ADDRESSES = List.of("N.0/24", "N.9/24", "N.0/255.255.255.0", "N.0/255.255.255.2", "N.1-N.5", "N.1", "N.005", "N.4/30", "N.5/32", "N.1/0", "0.0.0.0/0", "N.0/33", "N/24");
+    private static final List<String> ADDRESSES = List.of(
+            "N.0/24",
+            "N.9/24",
+            "N.0/255.255.255.0",
+            "N.0/255.255.255.2",
+            "N.1-N.5",
+            "N.1",
+            "N.005",
+            "N.4/30",
+            "N.5/32",
+            "N.1/0",
+            "0.0.0.0/0",
+            "N.0/33",
+            "N/24");
     private static final List<String> EXPORTED = List.of("/", "/", "/", "/a", "a/", "//a/ä", "/ab", ".", ".");
     private static final List<String> MOUNTED = List.of("/", "/a", "/a/ä", "/ab", ".");
-    private static final List<String> OPTIONS = List.of("rw", "rw", "rw", " readwrite ", "ro", "readonly", "alldirs", "alldirs", "alldirs", "admin", "canchangequota", "maproot=0:0", "maproot=5:0", "mapall=0:0", "mapall=7:7", "password=one", "md5pass=F97C5D29941BFB1B2FDAB0874906AB82", "password=t=w o", "minversion=4.57.10", "minversion=4.57.11", "minversion=5", "disable=chown:write", "disable=chmod", "ignoregid", "rw # comment");
+    private static final List<String> OPTIONS = List.of(
+            "rw",
+            "rw",
+            "rw",
+            " readwrite ",
+            "ro",
+            "readonly",
+            "alldirs",
+            "alldirs",
+            "alldirs",
+            "admin",
+            "canchangequota",
+            "maproot=0:0",
+            "maproot=5:0",
+            "mapall=0:0",
+            "mapall=7:7",
+            "password=one",
+            "md5pass=F97C5D29941BFB1B2FDAB0874906AB82",
+            "password=t=w o",
+            "minversion=4.57.10",
+            "minversion=4.57.11",
+            "minversion=5",
+            "disable=chown:write",
+            "disable=chmod",
+            "ignoregid",
+            "rw # comment");
 
     @TempDir
     private Path home;
 
     /** Each network has its own lines, so one start of mfsmaster checks many independent tables. */
     @ParameterizedTest
-    @CsvSource(delimiter = '|', value = {"1 | # none", "2 | DEFAULTS rw,alldirs", "3 | defaults mapall=7:7,password=one"})
+    @CsvSource(
+            delimiter = '|',
+            value = {"1 | # none", "2 | DEFAULTS rw,alldirs", "3 | defaults mapall=7:7,password=one"})
     void predictsTheRightsThatMfsmasterGives(long seed, String defaults) throws Exception {
         Path file = Files.writeString(home.resolve("random.cfg"), defaults + "\n" + exports(new Random(seed)));
         ExportTable table = ExportTable.parse(Files.readString(file, StandardCharsets.ISO_8859_1));
@@ -107,8 +147,12 @@ final class ExportTableIT {
         var text = new StringBuilder();
         for (int network = 0; network < NETWORKS; network++) {
             for (int lines = 2 + random.nextInt(12); lines > 0; lines--) {
-                text.append(pick(ADDRESSES, random).replace("N", "127.9." + network)).append('\t').append(pick(EXPORTED, random))
-                        .append(Stream.generate(() -> pick(OPTIONS, random)).limit(random.nextInt(5)).collect(Collectors.joining(",", "  ", "\n")));
+                text.append(pick(ADDRESSES, random).replace("N", "127.9." + network))
+                        .append('\t')
+                        .append(pick(EXPORTED, random))
+                        .append(Stream.generate(() -> pick(OPTIONS, random))
+                                .limit(random.nextInt(5))
+                                .collect(Collectors.joining(",", "  ", "\n")));
             }
         }
         return text.toString();
@@ -125,7 +169,8 @@ final class ExportTableIT {
             for (int host : List.of(1, 5, 6)) {
                 InetAddress address = InetAddress.ofLiteral("127.9." + network + "." + host);
                 for (String directory : MOUNTED) {
-                    passwords.forEach(password -> requests.add(new ExportTable.Request(address, VERSION, directory, password)));
+                    passwords.forEach(
+                            password -> requests.add(new ExportTable.Request(address, VERSION, directory, password)));
                 }
             }
         }
@@ -133,7 +178,8 @@ final class ExportTableIT {
     }
 
     private static Optional<String> digest(String password) throws Exception {
-        return Optional.of(HexFormat.of().formatHex(MessageDigest.getInstance("MD5").digest(password.getBytes(StandardCharsets.UTF_8))));
+        return Optional.of(HexFormat.of()
+                .formatHex(MessageDigest.getInstance("MD5").digest(password.getBytes(StandardCharsets.UTF_8))));
     }
 
     private static Socket connect(RealMaster master, InetAddress source) throws IOException {
@@ -172,7 +218,14 @@ final class ExportTableIT {
     private static byte[] exchange(Socket socket, int code, ByteBuffer body) throws IOException {
         byte[] magic = ReservationClient.REGISTER_MAGIC.getBytes(StandardCharsets.US_ASCII);
         int length = magic.length + 1 + body.remaining();
-        socket.getOutputStream().write(ByteBuffer.allocate(8 + length).putInt(REGISTER).putInt(length).put(magic).put((byte) code).put(body).array());
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(8 + length)
+                        .putInt(REGISTER)
+                        .putInt(length)
+                        .put(magic)
+                        .put((byte) code)
+                        .put(body)
+                        .array());
         var in = new DataInputStream(socket.getInputStream());
         while (in.readInt() != REGISTER + 1) {
             in.skipNBytes(in.readInt()); // A keep-alive. mfsmaster closes an idle connection.

@@ -37,16 +37,16 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
     }
 
     /** Returns whether the subject of a problem is another node, whose host the doctor does not examine. */
-boolean concernsAnotherNode(Problem problem) {
-return status.filter(known -> !known.node().equals(problem.subject())).stream().flatMap(known -> known.nodes().stream()).anyMatch(node -> node.name().equals(problem.subject()));
-}
+    boolean concernsAnotherNode(Problem problem) {
+        return status.filter(known -> !known.node().equals(problem.subject())).stream()
+                .flatMap(known -> known.nodes().stream())
+                .anyMatch(node -> node.name().equals(problem.subject()));
+    }
 
-private Problem notResponding() {
+    private Problem notResponding() {
         return hasRunBefore
                 ? ProblemId.AGENT_NOT_RESPONDING.local(
-                        "the agent on this node does not respond",
-                        error,
-                        "run `systemctl status mfsha`")
+                        "the agent on this node does not respond", error, "run `systemctl status mfsha`")
                 : ProblemId.AGENT_NOT_STARTED.local(
                         "the agent has not run on this node yet",
                         "the clocks, keys and settings of the other nodes can "
@@ -58,15 +58,19 @@ private Problem notResponding() {
         List<Problem> findings = new ArrayList<>();
         status.noLeaderReason().ifPresent(reason -> {
             boolean beforeFirstLeader = status.epoch() == 0;
-            findings.add((beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER).problem(Problem.CLUSTER, 
-                    beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
-                    reason, "run `mfsha status`"));
+            findings.add((beforeFirstLeader ? ProblemId.NO_LEADER_YET : ProblemId.NO_LEADER)
+                    .problem(
+                            Problem.CLUSTER,
+                            beforeFirstLeader ? "the cluster has no leader yet" : "the cluster has no leader",
+                            reason,
+                            "run `mfsha status`"));
         });
         status.lastTakeover()
                 .filter(takeover -> takeover.reason().equals(TakeoverRecord.COLD_START))
                 .filter(takeover ->
                         takeover.startedAt().plus(COLD_START_REPORT_PERIOD).isAfter(Instant.now()))
-                .ifPresent(takeover -> findings.add(ProblemId.COLD_START.problem(Problem.CLUSTER, 
+                .ifPresent(takeover -> findings.add(ProblemId.COLD_START.problem(
+                        Problem.CLUSTER,
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
                         "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
                                 + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",

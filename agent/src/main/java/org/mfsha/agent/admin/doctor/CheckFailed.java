@@ -8,6 +8,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 record CheckFailed(String subject, String error) implements Check {
     @Override
     public List<Problem> findings() {
-        return List.of(ProblemId.CHECK_FAILED.local("could not check " + subject, error, "correct that, and run `mfsha doctor` again as root"));
+        return List.of(ProblemId.CHECK_FAILED.local(
+                "could not check " + subject, error, "correct that, and run `mfsha doctor` again as root"));
     }
 }

@@ -40,8 +40,7 @@ public record ConfigurationCheck(List<ConfigProblem> problems, String electionSu
 
     /** Returns the finding for an error or warning in {@code mfsha.cfg}. */
     public static Problem finding(ConfigProblem problem) {
-        return (problem.critical() ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_PROBLEM).local(
-                problem.location() + ": " + problem.message(),
-                problem.remedy());
+        return (problem.critical() ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_PROBLEM)
+                .local(problem.location() + ": " + problem.message(), problem.remedy());
     }
 }

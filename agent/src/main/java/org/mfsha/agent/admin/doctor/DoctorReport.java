@@ -54,8 +54,9 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
                 (found.isEmpty() ? passed : failed).add(check.subject());
             }
             found.stream()
-                    .filter(finding ->
-                            !(check instanceof AgentCheck agent && !agent.concernsAnotherNode(finding) && own.stream().anyMatch(each -> repeats(finding, each))))
+                    .filter(finding -> !(check instanceof AgentCheck agent
+                            && !agent.concernsAnotherNode(finding)
+                            && own.stream().anyMatch(each -> repeats(finding, each))))
                     .forEach(findings::add);
         }
         passed.removeAll(failed); // Several checks can have the same subject.

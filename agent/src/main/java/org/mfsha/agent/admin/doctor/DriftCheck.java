@@ -38,10 +38,12 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
             return Optional.empty();
         }
         String remedyPrefix = reference.node().equals(localNode) ? "" : "on " + reference.node() + ": ";
-        return Optional.of((file == SettingsFile.EXPORTS ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_NOT_APPLIED).problem(Problem.CLUSTER, 
-                file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
-                consequence(file) + "\n" + difference(expected, actual),
-                remedyPrefix + "mfsha apply"));
+        return Optional.of((file == SettingsFile.EXPORTS ? ProblemId.CONFIG_ERROR : ProblemId.CONFIG_NOT_APPLIED)
+                .problem(
+                        Problem.CLUSTER,
+                        file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
+                        consequence(file) + "\n" + difference(expected, actual),
+                        remedyPrefix + "mfsha apply"));
     }
 
     private String consequence(SettingsFile file) {

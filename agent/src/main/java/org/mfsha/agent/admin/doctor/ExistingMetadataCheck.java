@@ -73,7 +73,8 @@ public record ExistingMetadataCheck(
             return List.of(ProblemId.METADATA_NOT_SAVED.local(
                     "the unmanaged mfsmaster on this node has never saved its metadata",
                     "mfsha cannot replicate from it until the first save, which is due in "
-                            + (Duration.between(now, hour).toMinutes() + 1) + " min, on the hour", "wait for that save"));
+                            + (Duration.between(now, hour).toMinutes() + 1) + " min, on the hour",
+                    "wait for that save"));
         }
         return List.of();
     }

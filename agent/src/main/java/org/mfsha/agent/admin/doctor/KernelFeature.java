@@ -103,9 +103,7 @@ public enum KernelFeature {
                         "run `modprobe tcp_diag`, or use a kernel with CONFIG_INET_TCP_DIAG");
             case NFT_PROGRAM ->
                 ProblemId.HOST_UNSUPPORTED.local(
-                        "could not run nft" + cause,
-                        NO_FIREWALL,
-                        "install the package nftables");
+                        "could not run nft" + cause, NO_FIREWALL, "install the package nftables");
             case NF_TABLES ->
                 ProblemId.HOST_UNSUPPORTED.local(
                         "the kernel does not support nftables" + cause,

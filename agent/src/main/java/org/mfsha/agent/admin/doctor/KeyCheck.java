@@ -39,6 +39,8 @@ record KeyCheck(String fingerprint, boolean rotating, String error) implements C
                     "the old key still grants access to this node",
                     "run `mfsha rotate-key finish`"));
         }
-        return error.isEmpty() ? List.of() : List.of(ProblemId.CONFIG_ERROR.local(error, "all nodes need the same key file, with mode 0600"));
+        return error.isEmpty()
+                ? List.of()
+                : List.of(ProblemId.CONFIG_ERROR.local(error, "all nodes need the same key file, with mode 0600"));
     }
 }

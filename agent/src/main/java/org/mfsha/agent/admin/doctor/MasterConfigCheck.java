@@ -48,7 +48,8 @@ public record MasterConfigCheck(
         if (file.isEmpty()) {
             return List.of(ProblemId.CONFIG_ERROR.local(
                     "could not read " + cfg + " (" + readError + ")",
-                    "mfsmaster cannot be started without this file", "restore it, or copy it from another candidate"));
+                    "mfsmaster cannot be started without this file",
+                    "restore it, or copy it from another candidate"));
         }
         List<Problem> findings = new ArrayList<>();
         file.get()

@@ -31,7 +31,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
     public List<Problem> findings() {
         List<Problem> findings = new ArrayList<>();
         if (master.savedInForeground()) {
-            findings.add(ProblemId.CONFIG_PROBLEM.problem(Problem.CLUSTER, 
+            findings.add(ProblemId.CONFIG_PROBLEM.problem(
+                    Problem.CLUSTER,
                     "the serving mfsmaster could not save its metadata in the background",
                     "all clients were blocked while it saved in the "
                             + "foreground, and will be blocked again at the next save",
@@ -42,20 +43,23 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
                 .map(Chunkserver::address)
                 .collect(Collectors.joining(", "));
         if (!missing.isEmpty()) {
-            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.problem(Problem.CLUSTER, 
+            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.problem(
+                    Problem.CLUSTER,
                     "some chunkservers are not connected: " + missing,
                     "data stored only on these chunkservers cannot be read",
                     "start them, and check that MASTER_HOST in their mfschunkserver.cfg resolves to the virtual IP"));
         }
         if (missing.isEmpty() && chunkservers.servers().stream().noneMatch(Chunkserver::connected)) {
-            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.problem(Problem.CLUSTER, 
+            findings.add(ProblemId.CHUNKSERVERS_DISCONNECTED.problem(
+                    Problem.CLUSTER,
                     "no chunkserver is connected",
                     "no file can be read or written",
                     "start the chunkservers, and check that their MASTER_HOST resolves to the virtual IP"));
         }
         Set<String> newer = servers(version -> version.compareTo(master.version()) > 0);
         if (!newer.isEmpty()) {
-            findings.add(ProblemId.CHUNKSERVERS_NEWER.problem(Problem.CLUSTER, 
+            findings.add(ProblemId.CHUNKSERVERS_NEWER.problem(
+                    Problem.CLUSTER,
                     "some chunkservers are newer than mfsmaster " + master.version() + ": " + String.join(", ", newer),
                     "MooseFS requires the masters to be upgraded before the chunkservers",
                     "install the chunkservers' MooseFS version on all candidates"));
@@ -75,7 +79,8 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
             return Optional.empty();
         }
         boolean serversNext = !servers.isEmpty();
-        return Optional.of(ProblemId.PEERS_OLDER.problem(Problem.CLUSTER, 
+        return Optional.of(ProblemId.PEERS_OLDER.problem(
+                Problem.CLUSTER,
                 (serversNext ? "some chunkservers" : "some clients") + " are older than mfsmaster " + master.version()
                         + ": " + String.join(", ", serversNext ? servers : hosts),
                 "they still work, but mfsmaster may not use features that they lack, such as erasure coding",

@@ -79,7 +79,8 @@ public record VersionsCheck(
         untested().ifPresent(findings::add);
         leaderVersion()
                 .ifPresent(leaderVersion -> names(installed, version -> !canLoad(version, leaderVersion))
-                        .ifPresent(older -> findings.add(ProblemId.MOOSEFS_OUTDATED.problem(Problem.CLUSTER, 
+                        .ifPresent(older -> findings.add(ProblemId.MOOSEFS_OUTDATED.problem(
+                                Problem.CLUSTER,
                                 "MooseFS on " + older + " is older than version " + leaderVersion + " on the leader "
                                         + leader.orElseThrow(),
                                 "that version may be unable to read the leader's metadata,"
@@ -108,7 +109,8 @@ public record VersionsCheck(
         Map<String, MooseVersion> standbys = new TreeMap<>(running);
         standbys.remove(leaderName);
         Optional<String> remaining = names(standbys, other -> !other.equals(version));
-        return Optional.of(ProblemId.MOOSEFS_UPGRADE.problem(Problem.CLUSTER, 
+        return Optional.of(ProblemId.MOOSEFS_UPGRADE.problem(
+                Problem.CLUSTER,
                 "MooseFS is being upgraded from " + leaderVersion.get() + " to " + version
                         + ", which is already running on " + upgraded,
                 "once an upgraded node has become the leader, older versions may be unable to read its metadata",
@@ -124,7 +126,8 @@ public record VersionsCheck(
      */
     private Optional<Problem> lastStep(MooseVersion newest) {
         return names(running, version -> !version.equals(newest) && canLoad(version, newest))
-                .map(older -> ProblemId.MOOSEFS_UPGRADE.problem(Problem.CLUSTER, 
+                .map(older -> ProblemId.MOOSEFS_UPGRADE.problem(
+                        Problem.CLUSTER,
                         "MooseFS on " + older + " is older than version " + newest + " on the leader",
                         "it has the same metadata format, so it can take over unless it rejects a changelog entry",
                         "install " + newest + " on " + older));
@@ -149,7 +152,8 @@ public record VersionsCheck(
                 .orElse("");
         return untestedNodes.isEmpty()
                 ? Optional.empty()
-                : Optional.of(ProblemId.MOOSEFS_UNTESTED.problem(Problem.CLUSTER, 
+                : Optional.of(ProblemId.MOOSEFS_UNTESTED.problem(
+                        Problem.CLUSTER,
                         subject() + " on " + untestedNodes + " has not been tested with this version of mfsha",
                         "the tested MooseFS versions are " + OLDEST_TESTED + " to " + NEWEST_TESTED,
                         "check for a newer mfsha release, and test this "

@@ -56,8 +56,9 @@ final class HookFiles {
             for (Path file : listEntries(directory, Files::isRegularFile)) {
                 List<Problem> fileProblems = new ArrayList<>(permissionProblems(file));
                 if (!Files.isExecutable(file)) {
-                    fileProblems.add(ProblemId.HOOK_FAILED.local("hook " + file
-                            + " is not executable", "run chmod 755 on it, or add a dot to its name to disable it"));
+                    fileProblems.add(ProblemId.HOOK_FAILED.local(
+                            "hook " + file + " is not executable",
+                            "run chmod 755 on it, or add a dot to its name to disable it"));
                 }
                 problems.addAll(fileProblems);
                 if (safe && fileProblems.isEmpty()) {
@@ -90,8 +91,8 @@ final class HookFiles {
         try {
             return listEntries(root, Files::isDirectory).stream()
                     .filter(directory -> !names.contains(directory.getFileName().toString()))
-                    .map(directory ->
-                            ProblemId.HOOK_FAILED.local("unknown hook directory " + directory, "rename it to one of " + String.join(", ", names)))
+                    .map(directory -> ProblemId.HOOK_FAILED.local(
+                            "unknown hook directory " + directory, "rename it to one of " + String.join(", ", names)))
                     .toList();
         } catch (IOException e) {
             return List.of(unreadable(root, e));
@@ -109,13 +110,15 @@ final class HookFiles {
     }
 
     private static Problem unreadable(Path directory, IOException cause) {
-return ProblemId.HOOK_FAILED.local("could not read hook directory " + directory, cause.toString(), "make it readable for root");
-}
+        return ProblemId.HOOK_FAILED.local(
+                "could not read hook directory " + directory, cause.toString(), "make it readable for root");
+    }
 
-/** Hooks run as root, so no other user may be able to replace one, its parents, or the target of a link. */
+    /** Hooks run as root, so no other user may be able to replace one, its parents, or the target of a link. */
     private static List<Problem> permissionProblems(Path path) throws IOException {
         return ProtectedPaths.weakness(path)
-                .map(weakness -> ProblemId.HOOK_FAILED.local("hooks are ignored because " + weakness, "run chown root and chmod go-w on it"))
+                .map(weakness -> ProblemId.HOOK_FAILED.local(
+                        "hooks are ignored because " + weakness, "run chown root and chmod go-w on it"))
                 .stream()
                 .toList();
     }

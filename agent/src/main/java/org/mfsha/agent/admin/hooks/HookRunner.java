@@ -149,7 +149,8 @@ final class HookRunner {
                 .forEach((hook, failure) -> problems.add(ProblemId.HOOK_FAILED.local(
                         "hook " + nameOf(hook) + " " + failure.event().type().argument() + " failed at "
                                 + failure.failedAt()
-                                + " and will be retried periodically", "see `journalctl -u mfsha` for its output")));
+                                + " and will be retried periodically",
+                        "see `journalctl -u mfsha` for its output")));
         return List.copyOf(problems);
     }
 

@@ -180,7 +180,8 @@ public final class WebServer implements AutoCloseable {
                             "the HTTP server could not listen on "
                                     + host(listenAddress) + ":" + port + " ("
                                     + e.getMessage()
-                                    + ")", "free the port, or change HTTP_PORT and restart the agent"));
+                                    + ")",
+                            "free the port, or change HTTP_PORT and restart the agent"));
                 }
             } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {

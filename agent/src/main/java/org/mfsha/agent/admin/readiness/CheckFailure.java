@@ -55,6 +55,7 @@ final class CheckFailure {
     synchronized Optional<Problem> problem() {
         return latestNanos - firstNanos < TOLERATED_NANOS
                 ? Optional.empty()
-                : error.map(reason -> ProblemId.CHECK_FAILED.local("could not check " + subject, reason, "run `mfsha doctor` on that node"));
+                : error.map(reason -> ProblemId.CHECK_FAILED.local(
+                        "could not check " + subject, reason, "run `mfsha doctor` on that node"));
     }
 }

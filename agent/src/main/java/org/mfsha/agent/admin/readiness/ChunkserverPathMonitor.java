@@ -43,6 +43,7 @@ final class ChunkserverPathMonitor {
         }
         return Optional.of(ProblemId.CHUNKSERVERS_UNREACHABLE.local(
                 "the node cannot connect to the chunkservers, so files with snapshots can lose data when it"
-                        + " takes over", "allow it to reach their CSSERV_LISTEN_PORT"));
+                        + " takes over",
+                "allow it to reach their CSSERV_LISTEN_PORT"));
     }
 }

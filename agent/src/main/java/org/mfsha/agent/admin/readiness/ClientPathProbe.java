@@ -123,17 +123,24 @@ public final class ClientPathProbe {
             exchange(socket, LARGE_BYTES);
             return read(socket.getInputStream(), 1)[0] == 0
                     ? Optional.empty()
-                    : Optional.of(ProblemId.CLIENT_PATH.local("its firewall admits port " + target.getPort()
-                            + " at its own address but not at the virtual IP,"
-                            + " so clients would hang", "add the input rule `ip daddr " + virtualIp.getHostAddress()
-                            + " tcp dport " + target.getPort() + " accept`"));
+                    : Optional.of(ProblemId.CLIENT_PATH.local(
+                            "its firewall admits port " + target.getPort()
+                                    + " at its own address but not at the virtual IP,"
+                                    + " so clients would hang",
+                            "add the input rule `ip daddr " + virtualIp.getHostAddress() + " tcp dport "
+                                    + target.getPort() + " accept`"));
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "probe of {0} failed: {1}", name, e);
             return Optional.of(
                     smallPacketsPass
-                            ? ProblemId.CLIENT_PATH.local("only small packets pass between the leader and " + name
-                                    + ", so clients would hang", "set the same MTU on both hosts and their switch ports") : ProblemId.CLIENT_PATH.local( "the leader cannot connect to " + name + " (" + Failures.message(e)
-                                    + "), and clients probably could not either", "open the port in the firewall, also for the other candidates"));
+                            ? ProblemId.CLIENT_PATH.local(
+                                    "only small packets pass between the leader and " + name
+                                            + ", so clients would hang",
+                                    "set the same MTU on both hosts and their switch ports")
+                            : ProblemId.CLIENT_PATH.local(
+                                    "the leader cannot connect to " + name + " (" + Failures.message(e)
+                                            + "), and clients probably could not either",
+                                    "open the port in the firewall, also for the other candidates"));
         }
     }
 

@@ -64,7 +64,7 @@ public final class ConfigSync {
     public static final Set<String> REQUESTS = Set.of(VALIDATE, INSTALL, FETCH);
 
     private static final int MAX_SHOWN_CHANGES = 100;
-private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final Cluster cluster;
@@ -150,12 +150,14 @@ private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
             ConfigRollout rollout = plan(update.config());
             String changes = validate(update, rollout.recipients());
             LockoutCheck lockout = checkMounts(update);
-String preview = changes + lockout.report().map(report -> "\n" + report).orElse("");
-if (lockout.refusal().isPresent() && !allowOutage) {
-throw new IOException("nothing was changed:\n" + preview + "\n" + lockout.refusal().get());
-}
-if (dryRun) {
-return preview;
+            String preview =
+                    changes + lockout.report().map(report -> "\n" + report).orElse("");
+            if (lockout.refusal().isPresent() && !allowOutage) {
+                throw new IOException("nothing was changed:\n" + preview + "\n"
+                        + lockout.refusal().get());
+            }
+            if (dryRun) {
+                return preview;
             }
             // Install on this node last. If it is the leader and fails midway, its successor then has the files and not
             // only their version number.
@@ -171,28 +173,39 @@ return preview;
     }
 
     private LockoutCheck checkMounts(Update update) throws IOException {
-SharedConfig installed = store.current();
-String current = store.accounts().numericExports(installed);
-String proposed = update.accounts().numericExports(update.config());
-if (current.equals(proposed) && installed.version() >= health.knownConfigVersion()) {
-return LockoutCheck.PASSED; // A change of other settings must also work while mfsmaster does not reply.
-}
-return LockoutCheck.run(new LockoutRule(ExportTable.parse(current), ExportTable.parse(proposed)), this::listMounts, hasReachableLeader());
-}
+        SharedConfig installed = store.current();
+        String current = store.accounts().numericExports(installed);
+        String proposed = update.accounts().numericExports(update.config());
+        if (current.equals(proposed) && installed.version() >= health.knownConfigVersion()) {
+            return LockoutCheck.PASSED; // A change of other settings must also work while mfsmaster does not reply.
+        }
+        return LockoutCheck.run(
+                new LockoutRule(ExportTable.parse(current), ExportTable.parse(proposed)),
+                this::listMounts,
+                hasReachableLeader());
+    }
 
-private boolean hasReachableLeader() {
-return cluster.view().get().leading().isPresent() || cluster.view().get().leader().flatMap(cluster.peers()::of).filter(LastSeen::isReachable).isPresent();
-}
+    private boolean hasReachableLeader() {
+        return cluster.view().get().leading().isPresent()
+                || cluster.view()
+                        .get()
+                        .leader()
+                        .flatMap(cluster.peers()::of)
+                        .filter(LastSeen::isReachable)
+                        .isPresent();
+    }
 
-private ClientList listMounts() throws IOException {
-Config config = cluster.members().config();
-var address = new InetSocketAddress(config.virtualIp().orElseThrow().address(), config.master().ports().clients());
-try (MasterProbe master = MasterProbe.connect(address, QUERY_TIMEOUT)) {
-return master.clients();
-}
-}
+    private ClientList listMounts() throws IOException {
+        Config config = cluster.members().config();
+        var address = new InetSocketAddress(
+                config.virtualIp().orElseThrow().address(),
+                config.master().ports().clients());
+        try (MasterProbe master = MasterProbe.connect(address, QUERY_TIMEOUT)) {
+            return master.clients();
+        }
+    }
 
-private ConfigRollout plan(SharedConfig config) throws IOException {
+    private ConfigRollout plan(SharedConfig config) throws IOException {
         ClusterConfig nodes = cluster.members().cluster();
         VoterState voterState = cluster.view().get().voterState();
         return ConfigRollout.plan(

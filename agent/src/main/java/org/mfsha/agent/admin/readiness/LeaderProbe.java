@@ -107,9 +107,12 @@ final class LeaderProbe {
      */
     Optional<Problem> problem() {
         return reached.filter(found -> found.refutes(silentEndpointsOf(found.leader())))
-                .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem(found.leader(), cluster.members().cluster().self().name() + " reaches the virtual IP on "
-                        + found.leader()
-                        + ", but a standby does not", "open the client and chunkserver ports between the candidates"))
+                .map(found -> ProblemId.LEADER_PROBE_BLOCKED.problem(
+                        found.leader(),
+                        cluster.members().cluster().self().name() + " reaches the virtual IP on "
+                                + found.leader()
+                                + ", but a standby does not",
+                        "open the client and chunkserver ports between the candidates"))
                 .or(failure::problem);
     }
 
@@ -200,8 +203,8 @@ final class LeaderProbe {
         String labels = endpoints.stream().map(LeaderProbe::label).collect(Collectors.joining(" and "));
         return ProblemId.VIRTUAL_IP_UNREACHABLE.problem(
                 leaderName,
-                reporter + " gets no reply from " + labels
-                        + ", so clients may hang", "open the port in the firewalls of both nodes");
+                reporter + " gets no reply from " + labels + ", so clients may hang",
+                "open the port in the firewalls of both nodes");
     }
 
     private static List<String> labels(List<InetSocketAddress> endpoints) {

@@ -33,14 +33,21 @@ record LockoutCheck(Optional<String> report, Optional<String> refusal) {
             connected = mounts.list().clients();
         } catch (IOException e) {
             return new LockoutCheck(
-                    Optional.of("WARNING: could not check whether the new exports lock out mounts: " + Failures.message(e)),
-                    hasLeader ? Optional.of("refused, because mfsmaster did not list its mounts. Try again on the leader,"
-                            + " or add --allow-outage to accept that mounts may be locked out") : Optional.empty());
+                    Optional.of(
+                            "WARNING: could not check whether the new exports lock out mounts: " + Failures.message(e)),
+                    hasLeader
+                            ? Optional.of("refused, because mfsmaster did not list its mounts. Try again on the leader,"
+                                    + " or add --allow-outage to accept that mounts may be locked out")
+                            : Optional.empty());
         }
         List<LockoutRule.Loss> losses = rule.losses(connected);
-        return losses.isEmpty() ? PASSED : new LockoutCheck(
-                Optional.of(LockoutRule.describe(losses)),
-                Optional.of("refused, because the new exports restrict " + losses.size() + " of " + connected.size()
-                        + " connected mounts. Correct mfsexports.cfg, unmount them, or add --allow-outage"));
+        return losses.isEmpty()
+                ? PASSED
+                : new LockoutCheck(
+                        Optional.of(LockoutRule.describe(losses)),
+                        Optional.of(
+                                "refused, because the new exports restrict " + losses.size() + " of " + connected.size()
+                                        + " connected mounts. Correct mfsexports.cfg, unmount them,"
+                                        + " or add --allow-outage"));
     }
 }

@@ -47,14 +47,19 @@ record LockoutRule(ExportTable current, ExportTable proposed) {
         return mounts.stream()
                 .map(this::lossOf)
                 .filter(loss -> loss.effect() != Effect.NONE)
-                .sorted(Comparator.comparing(Loss::effect).reversed().thenComparing(loss -> loss.mount().address()))
+                .sorted(Comparator.comparing(Loss::effect)
+                        .reversed()
+                        .thenComparing(loss -> loss.mount().address()))
                 .toList();
     }
 
     private Loss lossOf(Client mount) {
         InetAddress address = InetAddress.ofLiteral(mount.address());
-        List<ExportTable.Request> requests = Stream.concat(Stream.of(Optional.<String>empty()), current.passwords(address).stream().map(Optional::of))
-                .map(password -> new ExportTable.Request(address, mount.version().toWire(), mount.directory(), password))
+        List<ExportTable.Request> requests = Stream.concat(
+                        Stream.of(Optional.<String>empty()),
+                        current.passwords(address).stream().map(Optional::of))
+                .map(password ->
+                        new ExportTable.Request(address, mount.version().toWire(), mount.directory(), password))
                 .toList();
         List<Effect> effects = new ArrayList<>();
         for (ExportTable.Request request : requests) {
@@ -81,18 +86,27 @@ record LockoutRule(ExportTable current, ExportTable proposed) {
     /** Formats the losses for the operator, with a heading and one line for each mount. */
     static String describe(List<Loss> losses) {
         int more = losses.size() - MAX_NAMED_MOUNTS;
-        return losses.stream().limit(MAX_NAMED_MOUNTS).map(LockoutRule::line).collect(Collectors.joining("\n  ", "Connected mounts that the new exports restrict:\n  ", more > 0 ? "\n  and " + more + " more" : ""));
+        return losses.stream()
+                .limit(MAX_NAMED_MOUNTS)
+                .map(LockoutRule::line)
+                .collect(Collectors.joining(
+                        "\n  ",
+                        "Connected mounts that the new exports restrict:\n  ",
+                        more > 0 ? "\n  and " + more + " more" : ""));
     }
 
     private static String line(Loss loss) {
         Client mount = loss.mount();
         String source = mount.directory().equals(ExportTable.TRASH) ? "the trash" : shorten(mount.directory());
         return mount.address() + ":" + shorten(mount.mountPoint()) + " (mounts " + source + ") "
-                + (loss.certain() ? "would " + loss.effect().text : "may " + loss.effect().text + ", depending on its password");
+                + (loss.certain()
+                        ? "would " + loss.effect().text
+                        : "may " + loss.effect().text + ", depending on its password");
     }
 
     /** Clients choose these paths. */
     private static String shorten(String path) {
-        return Printable.of(path.length() > MAX_PATH_CHARACTERS ? path.substring(0, MAX_PATH_CHARACTERS) + "..." : path);
+        return Printable.of(
+                path.length() > MAX_PATH_CHARACTERS ? path.substring(0, MAX_PATH_CHARACTERS) + "..." : path);
     }
 }

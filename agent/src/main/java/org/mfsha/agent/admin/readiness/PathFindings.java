@@ -92,7 +92,8 @@ final class PathFindings {
     }
 
     void set(Subject subject, Optional<Problem> finding) {
-        finding.ifPresentOrElse(found -> findings.put(subject, found.detectedOn(subject.node())), () -> findings.remove(subject));
+        finding.ifPresentOrElse(
+                found -> findings.put(subject, found.detectedOn(subject.node())), () -> findings.remove(subject));
     }
 
     /** Records that mfsmaster does not reply because of its load or its disk, which is no fault of the network. */
@@ -121,9 +122,14 @@ final class PathFindings {
         postpone(replaced, backoff, now);
         findings.put(
                 replaced,
-                replaced.cause().problem(replaced.node(), "it was replaced as the leader because its virtual IP was unreachable, and is avoided for "
-                        + backoff.toMinutes()
-                        + " minutes", "correct its firewall, and test it with `mfsha switchover --force`"));
+                replaced.cause()
+                        .problem(
+                                replaced.node(),
+                                "it was replaced as the leader because its virtual IP was unreachable,"
+                                        + " and is avoided for "
+                                        + backoff.toMinutes()
+                                        + " minutes",
+                                "correct its firewall, and test it with `mfsha switchover --force`"));
     }
 
     /**

@@ -218,8 +218,8 @@ public final class ReadinessMonitor implements AutoCloseable {
                                 .isEmpty()) {
                     found.add(ProblemId.NODE_UNREACHABLE.problem(
                             peer.name(),
-                            self() + " receives no messages from " + peer.name()
-                                    + ", whose vote it may need", "open AGENT_PORT between them"));
+                            self() + " receives no messages from " + peer.name() + ", whose vote it may need",
+                            "open AGENT_PORT between them"));
                 }
             }
         }
@@ -232,7 +232,8 @@ public final class ReadinessMonitor implements AutoCloseable {
                 Flag.of(found),
                 finalPosition,
                 0);
-        return new Results(report, found, silence.map(LeaderProbe.Silence::endpoints).orElse(List.of()));
+        return new Results(
+                report, found, silence.map(LeaderProbe.Silence::endpoints).orElse(List.of()));
     }
 
     /** Returns the latest leader; empty if that is this node. */

@@ -28,7 +28,8 @@ final class ReadinessRules {
                 : Optional.of(ProblemId.SLOW_DISK.problem(
                         node,
                         "writing a vote takes " + voteWrite.toMillis() + " ms, more than half the election timeout of "
-                                + electionTimeout.toMillis() + " ms, so an election needs several attempts", "put DATA_PATH on a faster or less busy disk"));
+                                + electionTimeout.toMillis() + " ms, so an election needs several attempts",
+                        "put DATA_PATH on a faster or less busy disk"));
     }
 
     static Optional<Problem> configWarning(String node, List<String> warnings) {
@@ -37,8 +38,8 @@ final class ReadinessRules {
                 .map(first -> ProblemId.CONFIG_WARNING.problem(
                         node,
                         "its MooseFS configuration causes a warning: " + first
-                                + (warnings.size() > 1 ? " (and " + (warnings.size() - 1) + " more)" : "")
-                                , "create the missing account on that node, or correct the file and run `mfsha apply`"));
+                                + (warnings.size() > 1 ? " (and " + (warnings.size() - 1) + " more)" : ""),
+                        "create the missing account on that node, or correct the file and run `mfsha apply`"));
     }
 
     /**
@@ -53,21 +54,25 @@ final class ReadinessRules {
         List<Problem> problems = new ArrayList<>();
         edited.stream()
                 .findFirst()
-                .ifPresent(file -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local("its " + file.defaultName()
-                        + " differs from the active configuration", "run `mfsha apply` on that host, or revert the edit")));
+                .ifPresent(file -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
+                        "its " + file.defaultName() + " differs from the active configuration",
+                        "run `mfsha apply` on that host, or revert the edit")));
         resolved.changesSince(used).stream()
                 .findFirst()
-                .ifPresent(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(change, "run `mfsha apply` on that host to use the new IDs")));
+                .ifPresent(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
+                        change, "run `mfsha apply` on that host to use the new IDs")));
         List<String> unresolved = used.ids().keySet().stream()
                 .filter(account -> !resolved.ids().containsKey(account))
                 .map(ExportAccounts.Account::toString)
                 .sorted()
                 .toList();
         if (!unresolved.isEmpty()) {
-            problems.add(ProblemId.ACCOUNT_UNRESOLVED.local("could not resolve "
-                    + String.join(", ", unresolved.subList(0, Math.min(MAX_SHOWN_ACCOUNTS, unresolved.size())))
-                    + (unresolved.size() > MAX_SHOWN_ACCOUNTS ? " and others" : "")
-                    + ", so the exports keep the last known IDs", "check the directory service, or remove a deleted account from the exports"));
+            problems.add(ProblemId.ACCOUNT_UNRESOLVED.local(
+                    "could not resolve "
+                            + String.join(", ", unresolved.subList(0, Math.min(MAX_SHOWN_ACCOUNTS, unresolved.size())))
+                            + (unresolved.size() > MAX_SHOWN_ACCOUNTS ? " and others" : "")
+                            + ", so the exports keep the last known IDs",
+                    "check the directory service, or remove a deleted account from the exports"));
         }
         return problems;
     }
@@ -83,16 +88,16 @@ final class ReadinessRules {
         if (local.digest() != leaderReport.configDigest()) {
             return Optional.of(ProblemId.CONFIG_DRIFT.problem(
                     node,
-                    "its MooseFS configuration differs from that of " + leader
-                            , "`mfsha doctor` shows the differences; run `mfsha apply` "
+                    "its MooseFS configuration differs from that of " + leader,
+                    "`mfsha doctor` shows the differences; run `mfsha apply` "
                             + "on the node that has the correct configuration"));
         }
         boolean resolved = local.accountsDigest() != 0 && leaderReport.accountsDigest() != 0;
         return resolved && local.accountsDigest() != leaderReport.accountsDigest()
                 ? Optional.of(ProblemId.CONFIG_DRIFT.problem(
                         node,
-                        "a user or group in mfsexports.cfg has a different ID than on " + leader
-                                , "make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs"))
+                        "a user or group in mfsexports.cfg has a different ID than on " + leader,
+                        "make the IDs equal and run `mfsha apply`, or use numeric UID:GID pairs"))
                 : Optional.empty();
     }
 
@@ -109,8 +114,10 @@ final class ReadinessRules {
                     .map(peer -> peer.getKey() + " has " + peer.getValue().get(key))
                     .collect(Collectors.joining(" and "));
             if (!others.isEmpty()) {
-                problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(node, node + " has " + key + " = " + value + ", but "
-                        + others , "run `mfsha apply` on a candidate with the correct value"));
+                problems.add(ProblemId.CONFIG_NOT_APPLIED.problem(
+                        node,
+                        node + " has " + key + " = " + value + ", but " + others,
+                        "run `mfsha apply` on a candidate with the correct value"));
             }
         });
         return problems;

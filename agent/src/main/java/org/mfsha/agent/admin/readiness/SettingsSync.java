@@ -47,8 +47,7 @@ public final class SettingsSync {
      * @param reconfigure passes a changed configuration to all components
      * @throws IOException if the file with the installed version is damaged
      */
-    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure)
-            throws IOException {
+    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure) throws IOException {
         Config config = cluster.members().config();
         this.cluster = cluster;
         this.reconfigure = reconfigure;
@@ -164,19 +163,21 @@ public final class SettingsSync {
         Config config = cluster.members().config();
         Node self = config.cluster().self();
         SharedSettings running = SharedSettings.of(config);
-        Map<String, Map<String, String>> ofPeers = new TreeMap<>(cluster.health().settings());
+        Map<String, Map<String, String>> ofPeers =
+                new TreeMap<>(cluster.health().settings());
         ofPeers.remove(self.name());
         List<Problem> problems =
                 new ArrayList<>(ReadinessRules.settingsMismatches(self.name(), running.summary(self.kind()), ofPeers));
         current.changesSince(running)
                 .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
-                        "a setting is not in effect yet: " + change, "run `mfsha step-down && systemctl restart mfsha` on that host")));
+                        "a setting is not in effect yet: " + change,
+                        "run `mfsha step-down && systemctl restart mfsha` on that host")));
         try {
             SharedSettings.read(file)
                     .changesSince(current)
-                    .forEach(change -> problems.add(
-                            ProblemId.CONFIG_NOT_APPLIED.local("its mfsha.cfg was edited: " + change, (self.kind().hasReplica()
-                                            ? "run `mfsha apply` on that host" : "restart its agent")
+                    .forEach(change -> problems.add(ProblemId.CONFIG_NOT_APPLIED.local(
+                            "its mfsha.cfg was edited: " + change,
+                            (self.kind().hasReplica() ? "run `mfsha apply` on that host" : "restart its agent")
                                     + ", or revert the edit")));
         } catch (ConfigException _) {
             // An invalid file is reported as config-problem.

@@ -155,7 +155,9 @@ public final class ArchiveService implements AutoCloseable {
             if (!executor.isShutdown()) {
                 LOG.log(Level.WARNING, "could not update the archive", e);
                 problems = List.of(ProblemId.ARCHIVE_FAILED.local(
-                        "could not update the archive in " + archive.root(), Failures.message(e), "check the disk and its free space"));
+                        "could not update the archive in " + archive.root(),
+                        Failures.message(e),
+                        "check the disk and its free space"));
             }
         }
     }
@@ -190,7 +192,9 @@ public final class ArchiveService implements AutoCloseable {
                 active.changelogs().stream().map(ChangelogFile::file).toList());
         status = Optional.of(new ArchiveStatus(catalogue.archived().size(), catalogue.archivedBytes(), clock.millis()));
         return Stream.concat(
-                        catalogue.problems().stream().map(damage -> ProblemId.ARCHIVE_FAILED.local(damage, "run `mfsha archive verify`")), prunerProblems.stream())
+                        catalogue.problems().stream()
+                                .map(damage -> ProblemId.ARCHIVE_FAILED.local(damage, "run `mfsha archive verify`")),
+                        prunerProblems.stream())
                 .toList();
     }
 

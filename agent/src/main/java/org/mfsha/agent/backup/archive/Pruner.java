@@ -78,13 +78,16 @@ final class Pruner {
         if (decision.remainingBytes() > maxBytes) {
             problems.add(ProblemId.ARCHIVE_TOO_LARGE.local(
                     "the archive uses " + decision.remainingBytes() / (1 << 20)
-                            + " MiB, which exceeds ARCHIVE_MAX_SIZE", "nothing more can be deleted, because only the newest restorable metadata and lost changes"
- + " newer than ARCHIVE_KEEP_DAYS remain", "increase ARCHIVE_MAX_SIZE"));
+                            + " MiB, which exceeds ARCHIVE_MAX_SIZE",
+                    "nothing more can be deleted, because only the newest restorable metadata and lost changes"
+                            + " newer than ARCHIVE_KEEP_DAYS remain",
+                    "increase ARCHIVE_MAX_SIZE"));
         }
         for (Path quarantined : Archive.list(archive.root())) {
             if (quarantined.toString().endsWith(CORRUPT_LABEL)) {
                 problems.add(ProblemId.ARCHIVE_FAILED.local(
-                        "a corrupt archive file was quarantined in " + quarantined + " and is no longer used", "inspect the directory, then delete it"));
+                        "a corrupt archive file was quarantined in " + quarantined + " and is no longer used",
+                        "inspect the directory, then delete it"));
             }
         }
         return problems;

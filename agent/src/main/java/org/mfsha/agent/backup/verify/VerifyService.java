@@ -153,9 +153,11 @@ public final class VerifyService implements AutoCloseable {
             switch (last.result()) {
                 case DIFFERENT ->
                     problems.add(ProblemId.REPLICA_DIFFERS.local(
-                            "its " + last.text(), sections(last) + ". The replica was quarantined and a new one is being built."
- + " `mfsha history` shows the differences", "check the host for disk or memory faults, and run `mfsha verify` after the"
- + " leader's next save"));
+                            "its " + last.text(),
+                            sections(last) + ". The replica was quarantined and a new one is being built."
+                                    + " `mfsha history` shows the differences",
+                            "check the host for disk or memory faults, and run `mfsha verify` after the"
+                                    + " leader's next save"));
                 case FAILED ->
                     problems.add(ProblemId.VERIFICATION_FAILED.local(
                             "could not verify its replica", last.text(), "fix the cause, then run `mfsha verify`"));
@@ -187,8 +189,11 @@ public final class VerifyService implements AutoCloseable {
         long millis = System.currentTimeMillis() - since;
         boolean overdue = intervalMillis > 0 && millis > OVERDUE_FACTOR * intervalMillis && !lastSkipReason.isEmpty();
         return overdue && source.verifyTarget().isPresent()
-                ? Optional.of(ProblemId.VERIFICATION_FAILED.local("its replica has not been verified for "
-                        + Duration.ofMillis(millis).toHours() + " h", lastSkipReason, "run `mfsha verify`"))
+                ? Optional.of(ProblemId.VERIFICATION_FAILED.local(
+                        "its replica has not been verified for "
+                                + Duration.ofMillis(millis).toHours() + " h",
+                        lastSkipReason,
+                        "run `mfsha verify`"))
                 : Optional.empty();
     }
 

@@ -235,7 +235,9 @@ public final class PeerCodec {
     }
 
     private static List<Problem> withoutTexts(List<Flag> flags) {
-        return flags.stream().map(flag -> flag.id().problem(flag.node(), "", "")).toList();
+        return flags.stream()
+                .map(flag -> flag.id().problem(flag.node(), "", ""))
+                .toList();
     }
 
     /** All texts are empty unless the receiver runs release 0.5.0. */

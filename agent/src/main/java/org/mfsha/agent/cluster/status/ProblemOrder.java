@@ -44,10 +44,16 @@ public final class ProblemOrder {
 
     /** Returns the problems in that order. Those with the same ID stay in their given order. */
     public static List<Problem> causesFirst(List<Problem> problems) {
-        List<ProblemId> byUrgency = problems.stream().map(Problem::id).distinct().sorted(Comparator.comparing(ProblemId::impact)).toList();
+        List<ProblemId> byUrgency = problems.stream()
+                .map(Problem::id)
+                .distinct()
+                .sorted(Comparator.comparing(ProblemId::impact))
+                .toList();
         List<ProblemId> order = new ArrayList<>();
         byUrgency.forEach(id -> addAfterCauses(id, byUrgency, order));
-        return problems.stream().sorted(Comparator.comparingInt(problem -> order.indexOf(problem.id()))).toList();
+        return problems.stream()
+                .sorted(Comparator.comparingInt(problem -> order.indexOf(problem.id())))
+                .toList();
     }
 
     private static void addAfterCauses(ProblemId id, List<ProblemId> present, List<ProblemId> order) {
@@ -60,20 +66,39 @@ public final class ProblemOrder {
     /** Returns the problems that can directly cause the given one. A test checks that there is no cycle. */
     static Set<ProblemId> causesOf(ProblemId consequence) {
         return switch (consequence) {
-case NO_LEADER -> Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, NODE_SUPERSEDED);
-case NODE_UNREACHABLE -> Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
-case NO_SPARE_VOTE -> Set.of(NODE_UNREACHABLE, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, DISK_FAILED);
-case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED -> Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, SYNCHRONOUS_FAILED);
-case STANDBY_NOT_READY -> Set.of(DISK_FAILED, DISK_SPACE_LOW, CONFIG_ERROR, CLOCK_OFFSET, INTERPOSER_INACTIVE, MASTER_TERMINATED, MOOSEFS_UPGRADE, REPLICA_DIFFERS, REPLICATION_LAG);
-case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
-case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);
-case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED -> Set.of(NODE_UNREACHABLE);
-case MASTER_HUNG -> Set.of(DISK_FAILED);
-case VIRTUAL_IP_UNREACHABLE -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED);
-case NO_CHUNKSERVERS -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED, VIRTUAL_IP_UNREACHABLE, MASTER_HUNG);
-case CHUNKS_MISSING, CHUNKS_ENDANGERED -> Set.of(NODE_UNREACHABLE, CHUNKSERVERS_DISCONNECTED, NO_CHUNKSERVERS, CHUNK_REPAIR_DISABLED);
-case LEADER_LOG_INCOMPLETE, CHUNK_REPAIR_DISABLED, ARCHIVE_FAILED, VERIFICATION_FAILED -> Set.of(DISK_FAILED, LEADER_DISK_FULL, DISK_SPACE_LOW);
-default -> Set.of();
-};
-}
+            case NO_LEADER ->
+                Set.of(
+                        NODE_UNREACHABLE,
+                        STANDBY_NOT_READY,
+                        ELECTION_SETTINGS_MISMATCH,
+                        NO_VOTER_STATE,
+                        NODE_SUPERSEDED);
+            case NODE_UNREACHABLE -> Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
+            case NO_SPARE_VOTE -> Set.of(NODE_UNREACHABLE, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, DISK_FAILED);
+            case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED ->
+                Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, SYNCHRONOUS_FAILED);
+            case STANDBY_NOT_READY ->
+                Set.of(
+                        DISK_FAILED,
+                        DISK_SPACE_LOW,
+                        CONFIG_ERROR,
+                        CLOCK_OFFSET,
+                        INTERPOSER_INACTIVE,
+                        MASTER_TERMINATED,
+                        MOOSEFS_UPGRADE,
+                        REPLICA_DIFFERS,
+                        REPLICATION_LAG);
+            case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
+            case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);
+            case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED -> Set.of(NODE_UNREACHABLE);
+            case MASTER_HUNG -> Set.of(DISK_FAILED);
+            case VIRTUAL_IP_UNREACHABLE -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED);
+            case NO_CHUNKSERVERS -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED, VIRTUAL_IP_UNREACHABLE, MASTER_HUNG);
+            case CHUNKS_MISSING, CHUNKS_ENDANGERED ->
+                Set.of(NODE_UNREACHABLE, CHUNKSERVERS_DISCONNECTED, NO_CHUNKSERVERS, CHUNK_REPAIR_DISABLED);
+            case LEADER_LOG_INCOMPLETE, CHUNK_REPAIR_DISABLED, ARCHIVE_FAILED, VERIFICATION_FAILED ->
+                Set.of(DISK_FAILED, LEADER_DISK_FULL, DISK_SPACE_LOW);
+            default -> Set.of();
+        };
+    }
 }

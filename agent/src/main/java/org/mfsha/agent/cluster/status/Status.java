@@ -88,7 +88,10 @@ public record Status(
     public Status forRelease(String release) {
         List<Problem> known = problems.stream()
                 .map(problem -> ADDED_AFTER_0_4.contains(problem.id())
-                        ? ProblemId.AGENT_OUTDATED.problem(problem.subject(), "[" + problem.id().label() + "] " + problem.summary(), problem.remedy())
+                        ? ProblemId.AGENT_OUTDATED.problem(
+                                problem.subject(),
+                                "[" + problem.id().label() + "] " + problem.summary(),
+                                problem.remedy())
                         : problem)
                 .toList();
         return release.matches("0\\.4\\.[0-9]+") ? with(lastTakeover, known, redundancy) : this;

@@ -329,27 +329,26 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     public Optional<Problem> problem() {
         List<String> unsupported = takeoverEntries.unrecognized();
         List<String> exceeded = takeoverEntries.exceededLimits();
-String effect = "the replica is complete, but after a takeover clients may lose their open files or wait up to"
- + " two minutes to write";
+        String effect = "the replica is complete, but after a takeover clients may lose their open files or wait up to"
+                + " two minutes to write";
         if (unsupported.isEmpty() && !exceeded.isEmpty()) {
             return Optional.of(ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
-"the standby cannot track all " + String.join(" and ", exceeded) + " because there are too many",
-effect,
-"reduce their number"));
+                    "the standby cannot track all " + String.join(" and ", exceeded) + " because there are too many",
+                    effect,
+                    "reduce their number"));
         }
         if (unsupported.isEmpty() && !filter.isComplete()) {
-            return Optional.of(
-                    ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
-"the standby has stopped tracking file locks, probably because there were too many",
-"a flock conversion can force a rebuild of its replica",
-"restart its agent"));
+            return Optional.of(ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
+                    "the standby has stopped tracking file locks, probably because there were too many",
+                    "a flock conversion can force a rebuild of its replica",
+                    "restart its agent"));
         }
         return unsupported.isEmpty()
                 ? Optional.empty()
                 : Optional.of(ProblemId.STANDBY_TRACKING_INCOMPLETE.local(
-"MooseFS is newer than mfsha, which does not support " + String.join(", ", unsupported),
-effect,
-"upgrade mfsha"));
+                        "MooseFS is newer than mfsha, which does not support " + String.join(", ", unsupported),
+                        effect,
+                        "upgrade mfsha"));
     }
 
     /** Returns the log position without the takeover entries, because they are removed again if the takeover fails. */

@@ -246,8 +246,10 @@ public final class UnmanagedMaster {
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of(
-                    ProblemId.CHECK_FAILED.local("could not check the unmanaged mfsmaster", Failures.message(e), "correct that before you adopt it"));
+            return Optional.of(ProblemId.CHECK_FAILED.local(
+                    "could not check the unmanaged mfsmaster",
+                    Failures.message(e),
+                    "correct that before you adopt it"));
         }
     }
 

@@ -84,8 +84,11 @@ public final class OutdatedFilesMonitor implements AutoCloseable {
             problem = Optional.empty();
         } catch (IOException | UncheckedIOException e) {
             if (++failures >= EXIT_CHECKS) {
-                problem = Optional.of(ProblemId.OUTDATED_FILES.local("backup jobs may copy outdated metadata from "
-                        + installation.directory() + ", which could not be taken out of use", Failures.message(e), "stop any mfsmaster that uses this directory, or make it writable"));
+                problem = Optional.of(ProblemId.OUTDATED_FILES.local(
+                        "backup jobs may copy outdated metadata from " + installation.directory()
+                                + ", which could not be taken out of use",
+                        Failures.message(e),
+                        "stop any mfsmaster that uses this directory, or make it writable"));
             }
         }
     }

@@ -332,11 +332,17 @@ public final class Recovery implements AutoCloseable {
         List<String> files = risks.files().stream()
                 .map(file -> "inode " + file.inode() + " (" + mounts.hostOf(file.session()) + ")")
                 .toList();
-        return new AppendOutcome(appendsPreserved, files.size(), files, risks.absentSessions(), describe(risks.absentSessions(), mountName));
+        return new AppendOutcome(
+                appendsPreserved,
+                files.size(),
+                files,
+                risks.absentSessions(),
+                describe(risks.absentSessions(), mountName));
     }
 
     private Optional<String> describe(List<Long> sessions, LongFunction<Optional<String>> mountName) {
-        Stream<String> names = sessions.stream().map(session -> mountName.apply(session).orElse(mounts.hostOf(session)));
+        Stream<String> names =
+                sessions.stream().map(session -> mountName.apply(session).orElse(mounts.hostOf(session)));
         return sessions.isEmpty() ? Optional.empty() : Optional.of(PeerCounts.firstOf(names, sessions.size()));
     }
 
@@ -456,16 +462,17 @@ public final class Recovery implements AutoCloseable {
                 report.failed().stream().map(ResendReport.Failure::summary).toList();
         return report.equals(ResendReport.NONE)
                 ? Optional.empty()
-                : Optional.of(new ResendOutcome(failed.size(), failed, report.absentSessions(), describe(report.absentSessions(), mountName)));
+                : Optional.of(new ResendOutcome(
+                        failed.size(), failed, report.absentSessions(), describe(report.absentSessions(), mountName)));
     }
 
     /** Returns the failure of the proxy, if any. It is listed for as long as this node is serving. */
     public Optional<Problem> proxyProblem() {
         return failure()
                 .map(reason -> ProblemId.RECOVERY_PROXY_FAILED.local(
-"the recovery proxy failed, so appends may have been overwritten",
-reason,
-"run `mfsha doctor` on the leader, and check the files that were being appended to"));
+                        "the recovery proxy failed, so appends may have been overwritten",
+                        reason,
+                        "run `mfsha doctor` on the leader, and check the files that were being appended to"));
     }
 
     /** Returns the error, if any, that hides the progress of the registration. */

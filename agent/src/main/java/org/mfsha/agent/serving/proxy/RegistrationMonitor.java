@@ -90,7 +90,8 @@ final class RegistrationMonitor {
 
     /** Returns the error, if any, that prevents the monitor from reading the progress. */
     Optional<Problem> problem() {
-        return problem.map(summary -> ProblemId.TASK_FAILED.local(summary, "upgrade mfsha to a release that supports this MooseFS"));
+        return problem.map(summary ->
+                ProblemId.TASK_FAILED.local(summary, "upgrade mfsha to a release that supports this MooseFS"));
     }
 
     /**

@@ -292,8 +292,10 @@ public final class VirtualIpMonitor {
     public Optional<Problem> problem() {
         return conflictingHost
                 .flatMap(this::nodeWith)
-                .map(name -> ProblemId.VIRTUAL_IP_CONFLICT.problem(name, name + " has the virtual IP " + claimed.cidr()
-                        + " but is not the leader", "start its agent, or remove the address from that host"));
+                .map(name -> ProblemId.VIRTUAL_IP_CONFLICT.problem(
+                        name,
+                        name + " has the virtual IP " + claimed.cidr() + " but is not the leader",
+                        "start its agent, or remove the address from that host"));
     }
 
     /** Returns the conditions that may keep this node from serving at the virtual IP. */

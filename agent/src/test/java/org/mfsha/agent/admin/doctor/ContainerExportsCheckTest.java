@@ -25,7 +25,8 @@ final class ContainerExportsCheckTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.77.0.11", "10.77.0.0/24", "10.77.0.0/255.255.0.0", "10.77.0.1-10.77.0.11"})
     void warnsIfOnlyTheHostIsAdmitted(String host) {
-        assertThat(check(host, "172.17.0.3", "172.18.0.0/16", "0.0.0.0/0", "invalid").findings())
+        assertThat(check(host, "172.17.0.3", "172.18.0.0/16", "0.0.0.0/0", "invalid")
+                        .findings())
                 .singleElement()
                 .returns(Severity.WARNING, Problem::severity)
                 .extracting(Problem::message)

@@ -19,8 +19,7 @@ final class DoctorReportTest {
     private record StubCheck(String subject, List<Problem> findings) implements Check {}
 
     private static final Problem SLOW = ProblemId.RESOURCES_LOW.local("it is slow", "clients wait", "");
-    private static final Problem BROKEN =
-            ProblemId.CONFIG_ERROR.local("it is broken", "nothing works", "fix it");
+    private static final Problem BROKEN = ProblemId.CONFIG_ERROR.local("it is broken", "nothing works", "fix it");
 
     private static Status status(Optional<String> leader, long epoch, List<Problem> problems) {
         return StatusExamples.of("m1", leader, "no hot standby", epoch, List.of(), problems);
@@ -113,7 +112,8 @@ final class DoctorReportTest {
 
     @Test
     void failedCheckOfDoctorDoesNotHideFailedCheckOfAgent() {
-        List<Problem> problems = List.of(ProblemId.CHECK_FAILED.problem(Problem.CLUSTER, "could not check the exports", ""));
+        List<Problem> problems =
+                List.of(ProblemId.CHECK_FAILED.problem(Problem.CLUSTER, "could not check the exports", ""));
         var agent = new AgentCheck(Optional.of(status(Optional.of("m1"), 1, problems)), "", true);
 
         assertThat(DoctorReport.of(List.of(agent, new CheckFailed("clock", ""))).findings())
@@ -128,21 +128,32 @@ final class DoctorReportTest {
         assertThat(DoctorReport.of(List.of(ports)).text()).contains("in use by ?[2J?Passed: 5");
     }
 
-@Test
-void ownFindingDoesNotHideTheSameProblemOfAnotherNode() {
-List<String> names = List.of("m1", "m2");
-var status = StatusExamples.of("m1", Optional.of("m1"), "", 1,
-names.stream().map(name -> StatusExamples.node(name, NodeKind.CANDIDATE, Role.STANDBY, true, true, List.of())).toList(),
-names.stream().map(name -> ProblemId.KEY_ROTATION_UNFINISHED.problem(name, "", "")).toList());
-List<Check> checks = List.of(new AgentCheck(Optional.of(status), "", true), new KeyCheck("ab", true, ""));
+    @Test
+    void ownFindingDoesNotHideTheSameProblemOfAnotherNode() {
+        List<String> names = List.of("m1", "m2");
+        var status = StatusExamples.of(
+                "m1",
+                Optional.of("m1"),
+                "",
+                1,
+                names.stream()
+                        .map(name -> StatusExamples.node(name, NodeKind.CANDIDATE, Role.STANDBY, true, true, List.of()))
+                        .toList(),
+                names.stream()
+                        .map(name -> ProblemId.KEY_ROTATION_UNFINISHED.problem(name, "", ""))
+                        .toList());
+        List<Check> checks = List.of(new AgentCheck(Optional.of(status), "", true), new KeyCheck("ab", true, ""));
 
-assertThat(DoctorReport.of(checks).findings()).map(Problem::subject).containsExactly("m2", Problem.THIS_HOST);
-}
+        assertThat(DoctorReport.of(checks).findings()).map(Problem::subject).containsExactly("m2", Problem.THIS_HOST);
+    }
 
-@Test
-void worstSeverityCountsAConsequenceThatFollowsItsCause() {
-var report = new DoctorReport(List.of(ProblemId.NODE_UNREACHABLE.local("", ""), ProblemId.NO_HOT_STANDBY.local("", "")), List.of(), List.of());
+    @Test
+    void worstSeverityCountsAConsequenceThatFollowsItsCause() {
+        var report = new DoctorReport(
+                List.of(ProblemId.NODE_UNREACHABLE.local("", ""), ProblemId.NO_HOT_STANDBY.local("", "")),
+                List.of(),
+                List.of());
 
-assertThat(report.worst()).contains(Severity.CRITICAL);
-}
+        assertThat(report.worst()).contains(Severity.CRITICAL);
+    }
 }

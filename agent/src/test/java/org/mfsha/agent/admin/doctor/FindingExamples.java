@@ -85,9 +85,8 @@ public final class FindingExamples {
                 new LocalUsersCheck(List.of("the user alice can modify /srv"), true),
                 new InterposerCheck(Optional.of(new InterposerProbe.Failure("CAUSE", "REMEDY"))),
                 new ContainerCheck(Optional.of(Path.of("/sys/fs/cgroup/cpu.max"))),
-                new KernelCheck(
-                        new TreeMap<>(Stream.of(KernelFeature.values())
-                                .collect(Collectors.toMap(feature -> feature, _ -> "REASON")))),
+                new KernelCheck(new TreeMap<>(Stream.of(KernelFeature.values())
+                        .collect(Collectors.toMap(feature -> feature, _ -> "REASON")))),
                 new MasterConfigCheck(CFG, MasterPorts.DEFAULT, NODE_ADDRESS, Optional.empty(), "Permission denied"),
                 new MasterConfigCheck(
                         CFG,

@@ -70,7 +70,8 @@ final class HookFilesTest {
         setPermissions(notExecutable, "rw-r--r--");
 
         assertThat(scan().hooks()).containsExactly(good);
-        assertThat(scan().problems()).map(Problem::message)
+        assertThat(scan().problems())
+                .map(Problem::message)
                 .containsExactly(
                         "hooks are ignored because a group can modify " + groupWritable
                                 + "; run chown root and chmod go-w on it",
@@ -107,7 +108,8 @@ final class HookFilesTest {
     void reportsUnknownHookDirectory() throws Exception {
         script("leaders/10-good");
 
-        assertThat(new HookFiles(root).problems()).map(Problem::message)
+        assertThat(new HookFiles(root).problems())
+                .map(Problem::message)
                 .containsExactly("unknown hook directory " + root.resolve("leaders")
                         + "; rename it to one of leader, redundancy, "
                         + "synchronous, before-switchover, before-maintenance");

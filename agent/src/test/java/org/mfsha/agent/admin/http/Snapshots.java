@@ -111,7 +111,12 @@ final class Snapshots {
 
     /** Returns the snapshot of a leader that lists one problem. */
     static Snapshot withProblem(ProblemId id) {
-        return of("m1", 430, id.problem(Problem.CLUSTER, "details", ""), node("m1", "leader", false, 0), node("m2", "standby", true, 3));
+        return of(
+                "m1",
+                430,
+                id.problem(Problem.CLUSTER, "details", ""),
+                node("m1", "leader", false, 0),
+                node("m2", "standby", true, 3));
     }
 
     static Snapshot of(String node, long leaseMillis, NodeStatus... nodes) {

@@ -18,7 +18,11 @@ final class CheckFailureTest {
         assertThat(failure.problem()).isEmpty();
 
         failure.failed("third", 120 * SECOND);
-        assertThat(failure.problem()).get().returns(ProblemId.CHECK_FAILED, Problem::id).returns("could not check the exports", Problem::summary).returns("third", Problem::detail);
+        assertThat(failure.problem())
+                .get()
+                .returns(ProblemId.CHECK_FAILED, Problem::id)
+                .returns("could not check the exports", Problem::summary)
+                .returns("third", Problem::detail);
 
         failure.clear();
         assertThat(failure.problem()).isEmpty();

@@ -16,7 +16,8 @@ import org.mfsha.moosefs.wire.MooseVersion;
 
 final class LockoutRuleTest {
     private static LockoutRule rule(String current, String proposed) {
-        return new LockoutRule(ExportTable.parse(current.replace(';', '\n')), ExportTable.parse(proposed.replace(';', '\n')));
+        return new LockoutRule(
+                ExportTable.parse(current.replace(';', '\n')), ExportTable.parse(proposed.replace(';', '\n')));
     }
 
     private static Client mount(String mountPoint, String directory, boolean readOnly) {
@@ -45,10 +46,15 @@ final class LockoutRuleTest {
             /  | rw | * / rw,password=a;* / rw,password=b | * / rw,password=b      | LOCKED_OUT?
             /  | rw | 10.9.9.9 / rw                       | * / ro                 | LOSES_WRITE
             """)
-    void findsTheEffectOfNewExportsOnAMount(String directory, String mode, String current, String proposed, String expected) {
-        List<LockoutRule.Loss> losses = rule(current, proposed).losses(List.of(mount("/mnt", directory, mode.equals("ro"))));
+    void findsTheEffectOfNewExportsOnAMount(
+            String directory, String mode, String current, String proposed, String expected) {
+        List<LockoutRule.Loss> losses =
+                rule(current, proposed).losses(List.of(mount("/mnt", directory, mode.equals("ro"))));
 
-        assertThat(losses.stream().map(loss -> loss.effect() + (loss.certain() ? "" : "?")).collect(Collectors.joining())).isEqualTo(expected);
+        assertThat(losses.stream()
+                        .map(loss -> loss.effect() + (loss.certain() ? "" : "?"))
+                        .collect(Collectors.joining()))
+                .isEqualTo(expected);
     }
 
     @Test
@@ -57,7 +63,11 @@ final class LockoutRuleTest {
 
         var check = LockoutCheck.run(rule("* / rw", "* / rw,password=sesame"), () -> mounts, true);
 
-        assertThat(check.report().orElseThrow()).hasLineCount(102).hasSizeLessThan(20_000).contains("10.0.0.5:/??x", "would be locked out", "and 9900 more").doesNotContain("sesame");
+        assertThat(check.report().orElseThrow())
+                .hasLineCount(102)
+                .hasSizeLessThan(20_000)
+                .contains("10.0.0.5:/??x", "would be locked out", "and 9900 more")
+                .doesNotContain("sesame");
         assertThat(check.refusal().orElseThrow()).contains("10000 of 10000", "--allow-outage");
     }
 

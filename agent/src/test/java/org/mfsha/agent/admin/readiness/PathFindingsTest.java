@@ -14,7 +14,8 @@ final class PathFindingsTest {
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     private static final Subject STANDBY = new Subject("m2", ProblemId.CLIENT_PATH);
-    private static final Optional<Problem> FAILURE = Optional.of(ProblemId.CLIENT_PATH.local("blocked", "open the port"));
+    private static final Optional<Problem> FAILURE =
+            Optional.of(ProblemId.CLIENT_PATH.local("blocked", "open the port"));
 
     private final PathFindings findings = new PathFindings("m1");
 

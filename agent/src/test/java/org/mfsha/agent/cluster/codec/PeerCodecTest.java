@@ -67,8 +67,8 @@ final class PeerCodecTest {
     void healthReportSurvivesAnUnknownProblemId(String cause) throws IOException {
         var unknown = new Flag("m1", ProblemId.COLD_START);
         var known = new Flag("m2", ProblemId.CLOCK_OFFSET);
-        byte[] sent = PeerCodec.encode(
-                new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), Optional.empty(), 7));
+        byte[] sent =
+                PeerCodec.encode(new HealthReport(4, 3, 2, 1, List.of(), List.of(unknown, known), Optional.empty(), 7));
         String other = new String(sent, StandardCharsets.ISO_8859_1).replace("COLD_START", cause);
 
         assertThat(PeerCodec.decode(other.getBytes(StandardCharsets.ISO_8859_1)))
@@ -83,8 +83,7 @@ final class PeerCodecTest {
 
         assertThat(PeerCodec.decode(bytes)).isEqualTo(report);
         assertThat(bytes)
-                .startsWith(
-                        PeerCodec.encode(new PeerMessage.LegacyHealth(report.announcing(0), List.of(), "")));
+                .startsWith(PeerCodec.encode(new PeerMessage.LegacyHealth(report.announcing(0), List.of(), "")));
     }
 
     @Test

@@ -17,9 +17,15 @@ final class ProblemTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"m1, is slow, m1: is slow; wait", "m1, m1 is slow, m1 is slow; wait", "m1, m10 is slow, m1: m10 is slow; wait", "cluster, is slow, is slow; wait"})
+    @CsvSource({
+        "m1, is slow, m1: is slow; wait",
+        "m1, m1 is slow, m1 is slow; wait",
+        "m1, m10 is slow, m1: m10 is slow; wait",
+        "cluster, is slow, is slow; wait"
+    })
     void messageNamesTheSubjectOnce(String subject, String summary, String expected) {
-        assertThat(ProblemId.SLOW_DISK.problem(subject, summary, "wait").message()).isEqualTo(expected);
+        assertThat(ProblemId.SLOW_DISK.problem(subject, summary, "wait").message())
+                .isEqualTo(expected);
     }
 
     @Test
@@ -29,12 +35,15 @@ final class ProblemTest {
         Map<String, Object> json = RecordJson.toMap(problem);
 
         assertThat(RecordJson.read(Problem.class, json)).isEqualTo(problem);
-        assertThat(json).containsAllEntriesOf(Map.of("node", "m2", "cause", "slow-disk", "severity", "warning", "message", problem.message()));
+        assertThat(json)
+                .containsAllEntriesOf(Map.of(
+                        "node", "m2", "cause", "slow-disk", "severity", "warning", "message", problem.message()));
     }
 
     @Test
     void readsDegradationOfThePreviousRelease() {
-        assertThat(RecordJson.read(Problem.class, Map.of("node", "m2", "cause", "slow-disk", "message", "slow"))).isEqualTo(ProblemId.SLOW_DISK.problem("m2", "slow", ""));
+        assertThat(RecordJson.read(Problem.class, Map.of("node", "m2", "cause", "slow-disk", "message", "slow")))
+                .isEqualTo(ProblemId.SLOW_DISK.problem("m2", "slow", ""));
     }
 
     @Test
@@ -53,14 +62,17 @@ final class ProblemTest {
         "NODE_UNREACHABLE NO_SPARE_VOTE MASTER_BUSY, MASTER_BUSY NODE_UNREACHABLE NO_SPARE_VOTE"
     })
     void mostUrgentProblemComesFirstExceptForItsCauses(String given, String expected) {
-        List<Problem> sorted = ProblemOrder.causesFirst(problems(Stream.of(given.split(" ", -1)).map(ProblemId::valueOf)));
+        List<Problem> sorted = ProblemOrder.causesFirst(
+                problems(Stream.of(given.split(" ", -1)).map(ProblemId::valueOf)));
 
         assertThat(sorted).map(problem -> problem.id().name()).containsExactly(expected.split(" ", -1));
     }
 
     @Test
     void everyCausePrecedesItsConsequenceIfAllProblemsExist() {
-        List<ProblemId> order = ProblemOrder.causesFirst(problems(Stream.of(ProblemId.values()))).stream().map(Problem::id).toList();
+        List<ProblemId> order = ProblemOrder.causesFirst(problems(Stream.of(ProblemId.values()))).stream()
+                .map(Problem::id)
+                .toList();
 
         for (ProblemId id : ProblemId.values()) {
             ProblemOrder.causesOf(id).forEach(cause -> assertThat(order).containsSubsequence(cause, id));

@@ -159,8 +159,10 @@ final class RiskRuleTest {
 
     @Test
     void nothingDependsOnRemovedNode() {
-        Status status =
-                status("m2", "m1 unreachable, m2 standby hot, w1 unreachable", ProblemId.NODE_REMOVED.problem(Problem.CLUSTER, "", ""));
+        Status status = status(
+                "m2",
+                "m1 unreachable, m2 standby hot, w1 unreachable",
+                ProblemId.NODE_REMOVED.problem(Problem.CLUSTER, "", ""));
 
         assertThat(new RiskRule(status, false, false).risksOf(new Disruption.Stop("m2")))
                 .isEmpty();
@@ -209,7 +211,10 @@ final class RiskRuleTest {
         "r1 remote position=2, false"
     })
     void asynchronousSecondCopyRequiresCandidateWithEntriesOfNewEpoch(String standby, boolean expected) {
-        Status status = status("m1", "m1 leader position=2, " + standby, ProblemId.SYNCHRONOUS_FAILED.problem(Problem.CLUSTER, "", ""));
+        Status status = status(
+                "m1",
+                "m1 leader position=2, " + standby,
+                ProblemId.SYNCHRONOUS_FAILED.problem(Problem.CLUSTER, "", ""));
 
         assertThat(new RiskRule(status, false, false).hasSecondCopy(2)).isEqualTo(expected);
     }
@@ -227,7 +232,8 @@ final class RiskRuleTest {
         """)
     void applyingStrictModeIsAnOutageIfItBlocksClientsThatAreServed(
             String cluster, boolean strict, ProblemId problem, boolean outage) {
-        var rule = new RiskRule(RiskExamples.status("m1", cluster, problem.problem(Problem.CLUSTER, "", "")), false, strict);
+        var rule = new RiskRule(
+                RiskExamples.status("m1", cluster, problem.problem(Problem.CLUSTER, "", "")), false, strict);
 
         assertThat(rule.risksOfApplying().stream().anyMatch(Risk::isOutage)).isEqualTo(outage);
     }

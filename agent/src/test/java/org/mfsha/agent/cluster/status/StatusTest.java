@@ -72,7 +72,8 @@ final class StatusTest {
                         "only 1 of 3 nodes are reachable",
                         4,
                         List.of(LEADER, STANDBY),
-                        List.of(ProblemId.CONFIG_DRIFT.problem(Problem.CLUSTER, "mfsexports.cfg differs between m1 and m2", "")))
+                        List.of(ProblemId.CONFIG_DRIFT.problem(
+                                Problem.CLUSTER, "mfsexports.cfg differs between m1 and m2", "")))
                 .withLastTakeover(Optional.of(TAKEOVER));
     }
 
@@ -248,7 +249,10 @@ final class StatusTest {
 
     @Test
     void problemCannotControlTheTerminal() {
-        assertThat(ProblemId.HOOK_FAILED.problem(Problem.CLUSTER, "a\u001b[2J", "").message()).isEqualTo("a?[2J");
+        assertThat(ProblemId.HOOK_FAILED
+                        .problem(Problem.CLUSTER, "a\u001b[2J", "")
+                        .message())
+                .isEqualTo("a?[2J");
     }
 
     @Test

@@ -159,7 +159,7 @@ final class StandbyIT {
                     .isEqualTo(new ChangelogFile.AppendResult.Appended());
 
             assertThat(standby.problem())
-.hasValueSatisfying(problem -> assertThat(problem.message())
+                    .hasValueSatisfying(problem -> assertThat(problem.message())
                             .contains(
                                     "does not support changelog operation SEAL, changelog operation without a name:",
                                     "upgrade mfsha"));
