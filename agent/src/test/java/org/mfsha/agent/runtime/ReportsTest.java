@@ -65,7 +65,7 @@ final class ReportsTest {
             var pauses = new PauseTracker(Optional::empty);
             cluster = CandidateFixture.cluster(config, new KnownConnections(), directory);
             readiness =
-                    new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}, List::of), () -> voteWriteTime);
+                    new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}), () -> voteWriteTime);
             node = new Witness(config, cluster, readiness);
             sender = new HeartbeatSender(cluster, node, pauses, new VoterTable());
             status = new StatusCollector(cluster, node, pauses, List::of);

@@ -17,7 +17,7 @@ public record AppendOutcome(boolean preserved, int fileCount, List<String> files
     private static final int MAX_FILES = 3;
     private static final int MAX_SESSIONS = 8;
 
-    /** Shortens the lists, so that they fit into a datagram. */
+    /** Shortens the lists, so that the status stays short. */
     public AppendOutcome {
         files = files.stream().limit(MAX_FILES).toList();
         absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();

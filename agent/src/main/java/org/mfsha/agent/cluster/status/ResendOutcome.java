@@ -16,7 +16,7 @@ public record ResendOutcome(int failedCount, List<String> failed, List<Long> abs
     private static final int MAX_REQUESTS = 4;
     private static final int MAX_SESSIONS = 8;
 
-    /** Shortens the lists, so that they fit into a datagram. */
+    /** Shortens the lists, so that the status stays short. */
     public ResendOutcome {
         failed = failed.stream().limit(MAX_REQUESTS).toList();
         absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
