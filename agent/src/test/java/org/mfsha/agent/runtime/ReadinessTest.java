@@ -83,7 +83,10 @@ final class ReadinessTest {
     void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
         // Older agents take synchronous-failed for a statement about the leader.
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
-        assertThat(node.cluster.problems().list()).map(Problem::id).containsExactly(ProblemId.INTERPOSER_INACTIVE);
+        assertThat(node.cluster.problems().list())
+                .map(Problem::id)
+                .filteredOn(id -> id != ProblemId.CONFIG_NOT_APPLIED) // The fixture bypasses SettingsSync.
+                .containsExactly(ProblemId.INTERPOSER_INACTIVE);
         assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
         assertThat(node.replica.report().blockers()).isEmpty();
 
