@@ -26,6 +26,7 @@ import static org.mfsha.agent.cluster.status.ProblemId.NO_CHUNKSERVERS;
 import static org.mfsha.agent.cluster.status.ProblemId.NO_VOTER_STATE;
 import static org.mfsha.agent.cluster.status.ProblemId.REPLICATION_LAG;
 import static org.mfsha.agent.cluster.status.ProblemId.REPLICA_DIFFERS;
+import static org.mfsha.agent.cluster.status.ProblemId.REPORT_MISSING;
 import static org.mfsha.agent.cluster.status.ProblemId.STANDBY_NOT_READY;
 import static org.mfsha.agent.cluster.status.ProblemId.SYNCHRONOUS_FAILED;
 import static org.mfsha.agent.cluster.status.ProblemId.VIRTUAL_IP_UNREACHABLE;
@@ -87,7 +88,8 @@ public final class ProblemOrder {
                         MASTER_TERMINATED,
                         MOOSEFS_UPGRADE,
                         REPLICA_DIFFERS,
-                        REPLICATION_LAG);
+                        REPLICATION_LAG,
+                        REPORT_MISSING); // A blocked TCP port also keeps the acknowledgements from the leader.
             case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
             case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);
             case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED -> Set.of(NODE_UNREACHABLE);
