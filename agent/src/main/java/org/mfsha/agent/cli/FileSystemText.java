@@ -21,6 +21,9 @@ record FileSystemText(AnsiStyle style) {
         fileSystem.chunkservers().map(FileSystemText::names).ifPresent(lines::addAll);
         lines.add("Mounts:       " + fileSystem.mounts().map(this::counts).orElse(unknown));
         fileSystem.mounts().map(FileSystemText::names).ifPresent(lines::addAll);
+        if (fileSystem.mounts().filter(mounts -> mounts.absent() > 0).isPresent()) {
+            lines.add(INDENT + "if an absent mount is in use, check its host's network and `pgrep -a mfsmount`");
+        }
         lines.add("Chunks:       " + fileSystem.chunks().map(this::chunks).orElse(unknown));
         if (fileSystem.chunks().filter(chunks -> chunks.missing() > 0).isPresent()) {
             lines.add(INDENT + "`mfscli -SMF` lists the files with missing chunks");

@@ -75,6 +75,12 @@ final class StatusTextTest {
     }
 
     @Test
+    void absentMountComesWithTheNextStep() {
+        assertThat(StatusText.render(with(absent(1), COMPLETE))).contains("`pgrep -a mfsmount`");
+        assertThat(StatusText.render(with(CONNECTED, COMPLETE))).doesNotContain("pgrep");
+    }
+
+    @Test
     void staysShortWithTenThousandAbsentMounts() {
         Status status = with(absent(10_000), COMPLETE).withLastTakeover(Optional.of(takeover(2, "m1", "m2")));
         String text = StatusText.render(status);
