@@ -68,7 +68,8 @@ final class StatusCommand extends AgentCommand {
             out.println(RecordJson.pretty(status));
         } else {
             String text = FileNames.addTo(StatusText.render(status, style), agent.configFile());
-            out.print(terminal.isPresent() ? LineWrapper.wrap(text) : text); // In a pipe, grep must find whole messages.
+            // In a pipe, grep must find whole messages.
+            out.print(terminal.isPresent() ? LineWrapper.wrap(text) : text);
         }
         out.flush();
         return wait || status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;

@@ -76,7 +76,7 @@ final class KnownChunkserversTest {
     }
 
     @Test
-    void agentThatStartsDuringAnAbsenceCannotTellLostChunksFromWaitingOnes() {
+    void agentThatStartsDuringAnAbsenceCannotDistinguishLostChunksFromWaitingOnes() {
         assertThat(countWaiting(false, 1, false)).isOne();
         assertThat(known.hasCountedLostChunks()).isFalse();
     }

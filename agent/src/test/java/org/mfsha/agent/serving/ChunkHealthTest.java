@@ -40,7 +40,7 @@ final class ChunkHealthTest {
         servers.set(2, server(3, 9422, connected));
     }
 
-    /** Takes a sample ten seconds later. Of the chunks that lack their second copy, some have a class that creates one. */
+    /** Takes a sample ten seconds later. Some of the chunks with one copy were created so. */
     private ChunkHealth.Report sample(long withOneCopy, long createdSo) {
         var lazy = new StorageClass("lazy", true, 1, List.of(new Rule(copies, 0, 100, createdSo)));
         var chunks = new ChunkProgress(0, 0, withOneCopy, missing, false, false, 2, 2, 1, 2_000, 7);

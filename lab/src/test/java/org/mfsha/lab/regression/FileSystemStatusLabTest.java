@@ -70,21 +70,29 @@ class FileSystemStatusLabTest {
                 cluster.awaitStatus(node, "no problem", status -> !status.recovering() && status.problems().isEmpty());
             }
 
-            long awaitingCopy = 0;
             long deadline = System.nanoTime() + WORK.toNanos();
             for (int round = 0; System.nanoTime() - deadline < 0; round++) {
                 work(lab, round);
-                awaitingCopy += lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress).endangeredChunks();
-                for (String node : cluster.candidates()) {
-                    assertThat(lab.agent(node).poll().orElseThrow().problems()).isEmpty();
-                    String url = "http://" + lab.host(node).address() + ":9431/redundant";
-                    assertThat(cluster.on(node, "curl", "-si", url).output()).contains(" 200 ");
+                // mfsmaster adds the second copy as soon as a write ends, so this one stays unfinished.
+                try (var out = new FileOutputStream(lab.mount("client1") + "/lazy/unfinished")) {
+                    Await.until("a chunk without its second copy", Cluster.TIMEOUT, () -> {
+                        out.write(new byte[1 << 16]);
+                        return lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress).endangeredChunks() > 0;
+                    });
+                    assertNoWarning(cluster);
                 }
             }
 
-            assertThat(awaitingCopy).as("chunks that were seen without their second copy").isPositive();
             awaitOutput(cluster, "m3", "status", "Chunkservers: 6 connected\nMounts:       1 connected\n");
             awaitOutput(cluster, "m3", "status", "with one copy by design");
+        }
+    }
+
+    private static void assertNoWarning(Cluster cluster) throws Exception {
+        for (String node : cluster.candidates()) {
+            assertThat(cluster.lab().agent(node).poll().orElseThrow().problems()).isEmpty();
+            String url = "http://" + cluster.lab().host(node).address() + ":9431/redundant";
+            assertThat(cluster.on(node, "curl", "-si", url).output()).contains(" 200 ");
         }
     }
 
