@@ -211,7 +211,7 @@ public final class Api {
          */
         public static final String DISSOLVED = "dissolved";
 
-        /** Creates a request that concerns only the maintenance mode, whatever its reason says. */
+        /** Creates a request that concerns only the maintenance mode, regardless of its reason. */
         public SetMaintenance(String node, boolean enabled, String user, String reason) {
             this(node, enabled, user, reason, Optional.of(false));
         }

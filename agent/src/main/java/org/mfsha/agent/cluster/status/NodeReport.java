@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Everything that a node tells the others for their status. It travels as JSON over a stream, so nothing is shortened.
+ * Everything that a node sends the others for their status. It travels as JSON over a stream, so nothing is shortened.
  * No election or takeover may depend on it. Immutable.
  *
  * <p>The peers fetch a report whenever it differs from the previous one. On an idle node, no component should therefore

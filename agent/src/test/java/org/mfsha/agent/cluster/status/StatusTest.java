@@ -138,7 +138,8 @@ final class StatusTest {
     void jsonContainsIdSeverityAndMessageOfEachProblem() {
         assertThat(JSON.std.asString(RecordJson.toMap(status(Optional.of("m1")))))
                 .contains("\"problems\":[{\"id\":\"config-drift\",\"severity\":\"warning\",\"impact\":\"minor\","
-                        + "\"message\":\"mfsexports.cfg differs");
+                        + "\"subject\":")
+                .contains("\"message\":\"mfsexports.cfg differs");
     }
 
     @Test
