@@ -46,9 +46,11 @@ record FileSystemText(AnsiStyle style) {
 
     private static List<String> names(PeerCounts peers) {
         List<String> lines = new ArrayList<>();
-        peers.unavailable().stream().limit(MAX_NAMED).forEach(peer -> lines.add(INDENT + peer.name()
-                + (peer.host().equals(peer.address()) ? "" : " (" + peer.address() + ")")
-                + ": " + RecordJson.label(peer.state()).replace('-', ' ') + " since " + peer.since()));
+        peers.unavailable().stream()
+                .limit(MAX_NAMED)
+                .forEach(peer -> lines.add(INDENT + peer.name()
+                        + (peer.host().equals(peer.address()) ? "" : " (" + peer.address() + ")")
+                        + ": " + RecordJson.label(peer.state()).replace('-', ' ') + " since " + peer.since()));
         int others = peers.absent() + peers.refused() - lines.size();
         if (others > 0) {
             lines.add(INDENT + "and " + number(others) + " more; see `mfsha status --json`");

@@ -108,7 +108,8 @@ public final class KnownChunkservers {
         dispensable = dispensable.stream().filter(unusable::contains).collect(Collectors.toSet());
         // A connected chunkserver can report the loss of its disk before that of the chunks.
         boolean lacksNothing = list.unusable().stream().noneMatch(ChunkserverList.Chunkserver::connected)
- && chunks.endangeredChunks() == 0 && chunks.missingChunks() <= lostChunks.orElse(0);
+                && chunks.endangeredChunks() == 0
+                && chunks.missingChunks() <= lostChunks.orElse(0);
         if (!chunks.registering() && !chunks.disconnecting() && (lacksNothing || dispensable.equals(unusable))) {
             lostChunks = OptionalLong.of(chunks.missingChunks());
             dispensable = unusable;
@@ -116,12 +117,16 @@ public final class KnownChunkservers {
     }
 
     private static Set<String> unusableEndpoints(ChunkserverList list) {
-        return list.unusable().stream().map(ChunkserverList.Chunkserver::endpoint).collect(Collectors.toSet());
+        return list.unusable().stream()
+                .map(ChunkserverList.Chunkserver::endpoint)
+                .collect(Collectors.toSet());
     }
 
     /** Returns how many chunks have become missing since all chunkservers with data were last present. */
     public synchronized long chunksOnAbsentServers(ChunkserverList list, ChunkProgress chunks) {
-        return dispensable.containsAll(unusableEndpoints(list)) ? 0 : Math.max(0, chunks.missingChunks() - lostChunks.orElse(0));
+        return dispensable.containsAll(unusableEndpoints(list))
+                ? 0
+                : Math.max(0, chunks.missingChunks() - lostChunks.orElse(0));
     }
 
     /**

@@ -110,7 +110,8 @@ public final class ReportTable {
     /** Stores a part of the report of a node that runs release 0.5.0. Only its problems confirm the report. */
     synchronized void onLegacyMessage(String node, PeerMessage.Legacy message, long now) {
         Slot slot = slot(node);
-        Optional<NodeReport> known = slot.held.filter(held -> held.version() == 0).map(Versioned::report);
+        Optional<NodeReport> known =
+                slot.held.filter(held -> held.version() == 0).map(Versioned::report);
         NodeReport merged = LegacyReports.merge(node, known.orElse(NodeReport.of(List.of())), message);
         slot.held = Optional.of(new Versioned(0, merged));
         slot.announcedVersion = 0;

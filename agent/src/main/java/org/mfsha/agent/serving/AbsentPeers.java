@@ -122,12 +122,11 @@ final class AbsentPeers {
         }
         String names = PeerCounts.firstOf(clients.stream().map(hostName), clients.size());
         boolean isOne = clients.size() == 1;
-        return Optional.of(
-                ProblemId.HOSTS_NOT_RECONNECTED.problem(
-                        isOne ? names : Problem.CLUSTER,
-                        names + (isOne ? " has" : " have") + " not reconnected to mfsmaster since the takeover",
-                        "check that these clients are up and can reach the virtual IP;"
-                                + " no action is needed for a retired host"));
+        return Optional.of(ProblemId.HOSTS_NOT_RECONNECTED.problem(
+                isOne ? names : Problem.CLUSTER,
+                names + (isOne ? " has" : " have") + " not reconnected to mfsmaster since the takeover",
+                "check that these clients are up and can reach the virtual IP;"
+                        + " no action is needed for a retired host"));
     }
 
     private void removeReconnected(Collection<Peer> connected) {

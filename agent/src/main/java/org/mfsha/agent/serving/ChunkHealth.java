@@ -74,7 +74,8 @@ final class ChunkHealth {
 
     /** Returns whether the storage classes can change the report. At most sites, they normally cannot. */
     static boolean needsClasses(ChunkserverList list, ChunkProgress chunks, boolean uniqueMode) {
-        return chunks.endangeredChunks() > 0 || (!uniqueMode && !sharedHosts(list).isEmpty());
+        return chunks.endangeredChunks() > 0
+                || (!uniqueMode && !sharedHosts(list).isEmpty());
     }
 
     /** Describes the next sample. The wall clock's time is only displayed. */
@@ -98,7 +99,10 @@ final class ChunkHealth {
         long atRisk = endangered + (sample.sawThemVanish() && chunks.highestMissingGoal() > 1 ? sample.waiting() : 0);
 
         List<Problem> problems = new ArrayList<>();
-        List<String> hosts = servers.unavailable().stream().map(UnavailablePeer::host).distinct().toList();
+        List<String> hosts = servers.unavailable().stream()
+                .map(UnavailablePeer::host)
+                .distinct()
+                .toList();
         if (overdue || (!hosts.isEmpty() && endangered + sample.waiting() > 0)) {
             problems.add(disconnected(servers, hosts));
         }
@@ -116,14 +120,18 @@ final class ChunkHealth {
 
     private long countEndangered(Sample sample, long now) {
         long all = sample.chunks().endangeredChunks();
-        long unexpected = Math.min(all, sample.classes().map(StorageClasses::unexpectedlyEndangered).orElse(all));
+        long unexpected = Math.min(
+                all,
+                sample.classes().map(StorageClasses::unexpectedlyEndangered).orElse(all));
         // A busy master can create a chunk between its two counts, so their difference must appear twice.
         long confirmed = unexpected == all || lastUnexpected > 0 ? unexpected : 0;
         lastUnexpected = unexpected;
         updateReplaced(sample);
         if (!replaced.containsAll(absences.keySet())) {
             repairingSince = OptionalLong.of(now);
-        } else if (repairingSince.isEmpty() || all <= usualBacklog || now - repairingSince.getAsLong() > MAX_REPAIR_NANOS) {
+        } else if (repairingSince.isEmpty()
+                || all <= usualBacklog
+                || now - repairingSince.getAsLong() > MAX_REPAIR_NANOS) {
             repairingSince = OptionalLong.empty();
             usualBacklog = sample.chunks().disconnecting() ? usualBacklog : all - unexpected;
         }
@@ -155,7 +163,8 @@ final class ChunkHealth {
                         + (onlyDisks ? " without a working disk" : " unavailable"),
                 onlyDisks
                         ? "check the disks with `mfscli -SHD`; no action is needed while they are being scanned"
-                        : "run `systemctl status 'moosefs-chunkserver*'` on " + named(hosts) + ", and check the network."
+                        : "run `systemctl status 'moosefs-chunkserver*'` on " + named(hosts)
+                                + ", and check the network."
                                 + " If a chunkserver is retired, remove it with `mfscli -CRC/ADDRESS/PORT`");
     }
 
@@ -173,7 +182,8 @@ final class ChunkHealth {
                 hosts.isEmpty()
                         ? "no action is needed while this number falls, but stop no chunkserver. If it stays for"
                                 + " 15 minutes, check the disks and their free space with `mfscli -SHD`"
-                        : "bring back the chunkservers on " + named(hosts) + ", and stop no other one until this has ended");
+                        : "bring back the chunkservers on " + named(hosts)
+                                + ", and stop no other one until this has ended");
     }
 
     private Optional<Problem> sharedHost(Sample sample) {
@@ -188,7 +198,8 @@ final class ChunkHealth {
                 return Optional.of(ProblemId.CHUNKS_ENDANGERED.problem(
                         host,
                         host + " has several chunkservers, and can have all copies of a chunk"
-                                + classes.map(names -> " (storage class " + named(names) + ")").orElse(""),
+                                + classes.map(names -> " (storage class " + named(names) + ")")
+                                        .orElse(""),
                         "set CHUNKS_UNIQUE_MODE = 1 in mfsmaster.cfg, and run `mfsha apply`"));
             }
         }
@@ -199,7 +210,9 @@ final class ChunkHealth {
     private static List<List<Chunkserver>> sharedHosts(ChunkserverList list) {
         Map<String, List<Chunkserver>> byHost = connected(list).stream()
                 .collect(Collectors.groupingBy(Chunkserver::address, TreeMap::new, Collectors.toList()));
-        return byHost.size() < 2 ? List.of() : byHost.values().stream().filter(servers -> servers.size() > 1).toList();
+        return byHost.size() < 2
+                ? List.of()
+                : byHost.values().stream().filter(servers -> servers.size() > 1).toList();
     }
 
     private static List<Chunkserver> connected(ChunkserverList list) {

@@ -84,7 +84,8 @@ final class MountHealth {
         Set<Place> places = connected.stream().map(Place::of).collect(Collectors.toSet());
         Set<String> hosts = connected.stream().map(Session::address).collect(Collectors.toSet());
         for (Session session : sessions) {
-            if (session.connected() || (formerClients.contains(session.address()) && !hosts.contains(session.address()))) {
+            if (session.connected()
+                    || (formerClients.contains(session.address()) && !hosts.contains(session.address()))) {
                 expected.add(session.id());
             } else if (places.contains(Place.of(session))) {
                 expected.remove(session.id());
@@ -95,13 +96,17 @@ final class MountHealth {
     }
 
     private static Problem refused(PeerCounts mounts) {
-        List<UnavailablePeer> peers = mounts.unavailable().stream().filter(peer -> peer.state() == State.REFUSED).toList();
-        boolean oneHost = peers.stream().map(UnavailablePeer::address).distinct().count() == 1;
+        List<UnavailablePeer> peers = mounts.unavailable().stream()
+                .filter(peer -> peer.state() == State.REFUSED)
+                .toList();
+        boolean oneHost =
+                peers.stream().map(UnavailablePeer::address).distinct().count() == 1;
         boolean all = mounts.connected() == 0;
-        return (all ? ProblemId.ALL_MOUNTS_REFUSED : ProblemId.MOUNTS_REFUSED).problem(
-                oneHost ? peers.getFirst().host() : Problem.CLUSTER,
-                "mfsmaster refuses " + (all ? "all mounts: " : peers.size() == 1 ? "the mount " : "the mounts ")
-                        + PeerCounts.firstOf(peers.stream().map(UnavailablePeer::name), mounts.refused()),
-                "correct mfsexports.cfg and run `mfsha apply`, or unmount them if this is intended");
+        return (all ? ProblemId.ALL_MOUNTS_REFUSED : ProblemId.MOUNTS_REFUSED)
+                .problem(
+                        oneHost ? peers.getFirst().host() : Problem.CLUSTER,
+                        "mfsmaster refuses " + (all ? "all mounts: " : peers.size() == 1 ? "the mount " : "the mounts ")
+                                + PeerCounts.firstOf(peers.stream().map(UnavailablePeer::name), mounts.refused()),
+                        "correct mfsexports.cfg and run `mfsha apply`, or unmount them if this is intended");
     }
 }

@@ -97,7 +97,9 @@ final class MountMonitor implements LeaderTask {
                 health.update(sessions, interposer::refusals, Instant.now().truncatedTo(ChronoUnit.SECONDS));
         List<Problem> found = new ArrayList<>(report.problem().stream().toList());
         if (absentPeers.awaitsPeers()) {
-            absentPeers.update(connectedPeers(sessions), Duration.ofNanos(BootClock.nanos() - startedAt)).ifPresent(found::add);
+            absentPeers
+                    .update(connectedPeers(sessions), Duration.ofNanos(BootClock.nanos() - startedAt))
+                    .ifPresent(found::add);
         }
         found.stream()
                 .filter(problem -> problems.stream().noneMatch(old -> old.id() == problem.id()))
@@ -108,9 +110,16 @@ final class MountMonitor implements LeaderTask {
 
     private List<Peer> connectedPeers(List<Session> sessions) throws IOException {
         var local = (Inet4Address) virtualIp.clientEndpoint().getAddress();
-        Stream<Peer> chunkservers = TcpConnections.established(List.of(local), Set.of(virtualIp.ports().chunkservers())).stream()
-                .map(connection -> new Peer(AbsentPeers.CHUNKSERVER, connection.remote().getAddress().getHostAddress()));
-        Stream<Peer> clients = sessions.stream().filter(Session::connected).map(session -> new Peer(AbsentPeers.CLIENT, session.address()));
+        Stream<Peer> chunkservers =
+                TcpConnections.established(
+                                List.of(local), Set.of(virtualIp.ports().chunkservers()))
+                        .stream()
+                        .map(connection -> new Peer(
+                                AbsentPeers.CHUNKSERVER,
+                                connection.remote().getAddress().getHostAddress()));
+        Stream<Peer> clients = sessions.stream()
+                .filter(Session::connected)
+                .map(session -> new Peer(AbsentPeers.CLIENT, session.address()));
         return Stream.concat(clients, chunkservers).toList();
     }
 
@@ -126,7 +135,8 @@ final class MountMonitor implements LeaderTask {
 
     /** Returns the host and the mount point of a session that did not reconnect at once after the takeover. */
     Optional<String> nameOf(long session) {
-        return late.map(sessions -> sessions.get(session)).map(found -> names.of(found.address()) + ":" + found.mountPoint());
+        return late.map(sessions -> sessions.get(session))
+                .map(found -> names.of(found.address()) + ":" + found.mountPoint());
     }
 
     /** See {@link AbsentPeers#awaitsPeers}. */

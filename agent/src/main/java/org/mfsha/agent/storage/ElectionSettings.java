@@ -53,10 +53,7 @@ public record ElectionSettings(List<String> voters, long leaseMillis) {
      */
     public void requireSafeChange(ElectionSettings before, VoterState voterState, boolean external) throws IOException {
         boolean changedOnline = !voterState.memberSet().equals(MemberSet.CONFIGURED);
-        if (!external
-                && !changedOnline
-                && voterState.promised() > 0
-                && !voters.equals(before.voters())) {
+        if (!external && !changedOnline && voterState.promised() > 0 && !voters.equals(before.voters())) {
             throw new IOException("CANDIDATES and WITNESSES list " + voters
                     + ", but the voters of the cluster are "
                     + before.voters()

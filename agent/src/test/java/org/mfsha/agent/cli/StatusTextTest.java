@@ -66,12 +66,14 @@ final class StatusTextTest {
 
     @Test
     void unknownChunksAreNotRedundant() {
-        assertThat(StatusText.render(cluster(true, FileSystemStatus.UNKNOWN))).contains("NO; the state of the chunks is unknown");
+        assertThat(StatusText.render(cluster(true, FileSystemStatus.UNKNOWN)))
+                .contains("NO; the state of the chunks is unknown");
     }
 
     @Test
     void redundancyNamesTheDeadHostFirstAndUsesWords() {
-        assertThat(StatusText.render(cluster(false, FileSystemStatus.UNKNOWN))).contains("now: m2 unreachable, no spare vote, no hot standby\n");
+        assertThat(StatusText.render(cluster(false, FileSystemStatus.UNKNOWN)))
+                .contains("now: m2 unreachable, no spare vote, no hot standby\n");
     }
 
     @Test
@@ -85,7 +87,8 @@ final class StatusTextTest {
         Status status = with(absent(10_000), COMPLETE).withLastTakeover(Optional.of(takeover(2, "m1", "m2")));
         String text = StatusText.render(status);
 
-        assertThat(text).contains("10,000 absent", "web1.example.org:/mnt/mfs (10.0.0.7): absent since 1970", "9,997 more");
+        assertThat(text)
+                .contains("10,000 absent", "web1.example.org:/mnt/mfs (10.0.0.7): absent since 1970", "9,997 more");
         assertThat(text.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 100);
         assertThat(RecordJson.pretty(status)).hasSizeLessThan(30_000);
     }
@@ -97,16 +100,21 @@ final class StatusTextTest {
         TakeoverRecord last = takeover(2, "m1", "m2").withRecovery(Optional.of(recovery));
         String warning = "web1:/mnt/mfs did not reconnect";
 
-        assertThat(StatusText.render(with(absent(1), COMPLETE).withLastTakeover(Optional.of(last)))).contains(warning);
-        assertThat(StatusText.render(with(CONNECTED, COMPLETE).withLastTakeover(Optional.of(last)))).doesNotContain(warning);
+        assertThat(StatusText.render(with(absent(1), COMPLETE).withLastTakeover(Optional.of(last))))
+                .contains(warning);
+        assertThat(StatusText.render(with(CONNECTED, COMPLETE).withLastTakeover(Optional.of(last))))
+                .doesNotContain(warning);
         assertThat(StatusText.renderHistory(List.of(last), false)).contains(warning);
     }
 
     @Test
     void historyExplainsEpochsWithoutATakeover() {
-        var history = List.of(takeover(3, "m1", "m2"), takeover(7, "m2", "m1"), takeover(8, "m1", "m2"), takeover(10, "m2", "m3"));
+        var history = List.of(
+                takeover(3, "m1", "m2"), takeover(7, "m2", "m1"), takeover(8, "m1", "m2"), takeover(10, "m2", "m3"));
 
-        assertThat(StatusText.renderHistory(history, false)).hasLineCount(6).contains("\nepochs 4 to 6: no takeover is known", "\nepoch 9: m3 was elected");
+        assertThat(StatusText.renderHistory(history, false))
+                .hasLineCount(6)
+                .contains("\nepochs 4 to 6: no takeover is known", "\nepoch 9: m3 was elected");
     }
 
     @Test
@@ -121,6 +129,7 @@ final class StatusTextTest {
     void wrappingAlignsLinesAndKeepsCommandsWhole() {
         String start = "    -> " + "word ".repeat(16) + "run";
 
-        assertThat(LineWrapper.wrap(start + " `mfsha apply`, then wait\n")).isEqualTo(start + "\n       `mfsha apply`, then wait\n");
+        assertThat(LineWrapper.wrap(start + " `mfsha apply`, then wait\n"))
+                .isEqualTo(start + "\n       `mfsha apply`, then wait\n");
     }
 }

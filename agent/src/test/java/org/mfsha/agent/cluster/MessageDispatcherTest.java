@@ -51,8 +51,7 @@ final class MessageDispatcherTest {
                 return settingsHash == 7;
             }
         };
-        dispatcher = new MessageDispatcher(
-                peers, pauses, connections, new PeerIncarnations(directory), filter);
+        dispatcher = new MessageDispatcher(peers, pauses, connections, new PeerIncarnations(directory), filter);
         dispatcher.setElectionListener(coreEvents::add);
     }
 

@@ -21,23 +21,17 @@ public final class PeerStatuses {
         return full(role, position, System.currentTimeMillis(), "");
     }
 
-    public static PeerStatus full(
-            Role role, Position position, long wallMillis, String hardwareAddress) {
+    public static PeerStatus full(Role role, Position position, long wallMillis, String hardwareAddress) {
         return create(role, position, wallMillis, hardwareAddress, "version: 3.0.117");
     }
 
     /** Returns the status of a leader that runs this release of mfsmaster. */
     public static PeerStatus ofLeaderWith(MasterRelease release) {
-        return create(
-                Role.LEADER, new Position(1, 1), System.currentTimeMillis(), "", release.text());
+        return create(Role.LEADER, new Position(1, 1), System.currentTimeMillis(), "", release.text());
     }
 
     private static PeerStatus create(
-            Role role,
-            Position position,
-            long wallMillis,
-            String hardwareAddress,
-            String masterVersion) {
+            Role role, Position position, long wallMillis, String hardwareAddress, String masterVersion) {
         return new PeerStatus(
                 role,
                 position.epoch(),

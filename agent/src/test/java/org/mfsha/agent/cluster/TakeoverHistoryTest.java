@@ -219,8 +219,7 @@ final class TakeoverHistoryTest {
 
         assertThat(recovery(5)).contains(RecoveryRecord.of(result));
         assertThat(Files.readAllLines(file())).hasSize(2);
-        assertThat(history.reportedBy(history.last().orElseThrow().leader()))
-                .contains(record(5, PHASES, List.of()));
+        assertThat(history.reportedBy(history.last().orElseThrow().leader())).contains(record(5, PHASES, List.of()));
     }
 
     @Test

@@ -46,8 +46,7 @@ final class AddressConflictTest {
         try (var candidate = new CandidateFixture(root, CandidateFixture.Settings.DEFAULT)) {
             VirtualIpMonitor monitor = monitor(candidate);
             PeerTable peers = candidate.cluster.peers();
-            PeerStatus owner =
-                    PeerStatuses.full(Role.LEADER, new Position(1, 1), 0, "02:00:00:00:00:07");
+            PeerStatus owner = PeerStatuses.full(Role.LEADER, new Position(1, 1), 0, "02:00:00:00:00:07");
             peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
             while (!peers.reachable().isEmpty()) {
                 Thread.sleep(50); // Nothing signals the expiry of a heartbeat.

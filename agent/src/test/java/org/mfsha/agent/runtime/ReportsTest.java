@@ -64,8 +64,7 @@ final class ReportsTest {
                     .build();
             var pauses = new PauseTracker(Optional::empty);
             cluster = CandidateFixture.cluster(config, new KnownConnections(), directory);
-            readiness =
-                    new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}), () -> voteWriteTime);
+            readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}), () -> voteWriteTime);
             node = new Witness(config, cluster, readiness);
             sender = new HeartbeatSender(cluster, node, pauses, new VoterTable());
             status = new StatusCollector(cluster, node, pauses, List::of);
@@ -126,7 +125,9 @@ final class ReportsTest {
         voteWriteTime = Duration.ofSeconds(9);
         awaitOnWitness(status -> {
             assertThat(status.lacksReportOf("m1")).isTrue();
-            assertThat(status.nodes().getFirst().degradations()).map(Problem::id).contains(ProblemId.SLOW_DISK);
+            assertThat(status.nodes().getFirst().degradations())
+                    .map(Problem::id)
+                    .contains(ProblemId.SLOW_DISK);
         });
 
         leader.listen();

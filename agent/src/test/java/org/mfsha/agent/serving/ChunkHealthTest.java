@@ -26,14 +26,22 @@ final class ChunkHealthTest {
     private static final IntPredicate ANY = _ -> true;
 
     private final ChunkHealth health = new ChunkHealth(address -> address.replace("10.0.0.", "m"));
-    private final List<Chunkserver> servers = new ArrayList<>(List.of(server(1, 9422, true), server(2, 9422, true), server(3, 9422, true)));
+    private final List<Chunkserver> servers =
+            new ArrayList<>(List.of(server(1, 9422, true), server(2, 9422, true), server(3, 9422, true)));
     private List<IntPredicate> copies = List.of(ANY, ANY);
     private long missing;
     private boolean sawThemVanish = true;
     private long now;
 
     private static Chunkserver server(int host, int port, boolean connected) {
-        return new Chunkserver("10.0.0." + host, port, new MooseVersion(4, 59, 2), connected, false, connected ? Disks.REGULAR : Disks.NONE, 1 << (host - 1));
+        return new Chunkserver(
+                "10.0.0." + host,
+                port,
+                new MooseVersion(4, 59, 2),
+                connected,
+                false,
+                connected ? Disks.REGULAR : Disks.NONE,
+                1 << (host - 1));
     }
 
     private void connectM3(boolean connected) {
@@ -46,7 +54,11 @@ final class ChunkHealthTest {
         var chunks = new ChunkProgress(0, 0, withOneCopy, missing, false, false, 2, 2, 1, 2_000, 7);
         var classes = new StorageClasses(List.of(lazy), withOneCopy);
         now += Duration.ofSeconds(10).toNanos();
-        return health.update(new ChunkHealth.Sample(new ChunkserverList(servers), chunks, Optional.of(classes), missing, sawThemVanish, false), now, Instant.EPOCH.plusNanos(now));
+        return health.update(
+                new ChunkHealth.Sample(
+                        new ChunkserverList(servers), chunks, Optional.of(classes), missing, sawThemVanish, false),
+                now,
+                Instant.EPOCH.plusNanos(now));
     }
 
     @Test
@@ -54,14 +66,19 @@ final class ChunkHealthTest {
         connectM3(false);
 
         assertThat(sample(1_563, 0).problems())
-                .allMatch(problem -> problem.subject().equals("m3") && problem.remedy().contains("on m3"))
+                .allMatch(problem ->
+                        problem.subject().equals("m3") && problem.remedy().contains("on m3"))
                 .extracting(Problem::id)
                 .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED, ProblemId.CHUNKS_ENDANGERED);
     }
 
     @Test
     void repairWithAllChunkserversNeedsNoAction() {
-        assertThat(sample(5, 0).problems()).singleElement().extracting(Problem::remedy).asString().startsWith("no action is needed");
+        assertThat(sample(5, 0).problems())
+                .singleElement()
+                .extracting(Problem::remedy)
+                .asString()
+                .startsWith("no action is needed");
     }
 
     @Test
@@ -71,7 +88,9 @@ final class ChunkHealthTest {
 
         assertThat(first.problems()).isEmpty();
         assertThat(sample(0, 0)).isEqualTo(first);
-        assertThat(sample(0, 0).problems()).extracting(Problem::id).containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED);
+        assertThat(sample(0, 0).problems())
+                .extracting(Problem::id)
+                .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED);
     }
 
     @Test
@@ -126,6 +145,8 @@ final class ChunkHealthTest {
         assertThat(sample(0, 0).problems()).extracting(Problem::id).contains(ProblemId.CHUNKS_ENDANGERED);
 
         sawThemVanish = false;
-        assertThat(sample(0, 0).problems()).extracting(Problem::id).containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED, ProblemId.CHUNKS_MISSING);
+        assertThat(sample(0, 0).problems())
+                .extracting(Problem::id)
+                .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED, ProblemId.CHUNKS_MISSING);
     }
 }

@@ -13,7 +13,8 @@ import org.mfsha.moosefs.wire.SessionList.Session;
 
 /** Only web1 was a client of the previous leader. */
 final class MountHealthTest {
-    private final MountHealth health = new MountHealth(Set.of("10.0.0.1"), address -> address.replace("10.0.0.", "web"));
+    private final MountHealth health =
+            new MountHealth(Set.of("10.0.0.1"), address -> address.replace("10.0.0.", "web"));
 
     private static Session session(long id, int host, boolean connected) {
         return new Session(id, "10.0.0." + host, "/mnt/mfs", connected);
@@ -39,7 +40,8 @@ final class MountHealthTest {
     void mountIsAbsentUntilItsHostHasMountedAgain() {
         assertThat(list(0, session(2, 2, true)).mounts().connected()).isOne();
         assertThat(list(0, session(2, 2, false)).mounts().absent()).isOne();
-        assertThat(list(0, session(2, 2, false), session(3, 2, true)).mounts().absent()).isZero();
+        assertThat(list(0, session(2, 2, false), session(3, 2, true)).mounts().absent())
+                .isZero();
         assertThat(list(0, session(2, 2, false)).mounts().absent()).isZero();
     }
 

@@ -31,9 +31,20 @@ import org.mfsha.moosefs.wire.MasterProbe;
 @Timeout(value = 90, unit = TimeUnit.MINUTES) // Allows an hour of work. Every wait has its own timeout.
 class FileSystemStatusLabTest {
     /** By default, one pass of mfsmaster over all chunks. */
-    private static final Duration WORK = Duration.ofSeconds(Long.getLong("mfsha.workSeconds", SmallCluster.CHUNK_LOOP.toSeconds()));
+    private static final Duration WORK =
+            Duration.ofSeconds(Long.getLong("mfsha.workSeconds", SmallCluster.CHUNK_LOOP.toSeconds()));
 
-    private static final Map<String, String> CLASSES = Map.of("apart", "-m S -K A,B", "lazy", "-C A -K A,C", "either", "-K A+B,C", "scratch", "-K *", "triple", "-C A,B -K 3*");
+    private static final Map<String, String> CLASSES = Map.of(
+            "apart",
+            "-m S -K A,B",
+            "lazy",
+            "-C A -K A,C",
+            "either",
+            "-K A+B,C",
+            "scratch",
+            "-K *",
+            "triple",
+            "-C A,B -K 3*");
 
     /** Each host has two chunkservers with one label, and CHUNKS_UNIQUE_MODE is not set. */
     private static void installLabelledChunkservers(Cluster cluster) throws IOException, InterruptedException {
@@ -56,7 +67,8 @@ class FileSystemStatusLabTest {
 
     @Test
     void ordinaryWorkWithStorageClassesAndLabelsRaisesNoWarning() throws Exception {
-        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(3, 0, 0, 1), FileSystemStatusLabTest::installLabelledChunkservers)) {
+        try (Cluster cluster = Cluster.start(
+                Cluster.spec().withHosts(3, 0, 0, 1), FileSystemStatusLabTest::installLabelledChunkservers)) {
             Lab lab = cluster.lab();
             lab.awaitChunkserverDisks(Cluster.TIMEOUT);
             var tools = new ClientTools(lab.host("client1"));
@@ -67,7 +79,10 @@ class FileSystemStatusLabTest {
             }
             Files.writeString(lab.mount("client1").resolve("apart/first"), "data");
             for (String node : cluster.candidates()) {
-                cluster.awaitStatus(node, "no problem", status -> !status.recovering() && status.problems().isEmpty());
+                cluster.awaitStatus(
+                        node,
+                        "no problem",
+                        status -> !status.recovering() && status.problems().isEmpty());
             }
 
             long deadline = System.nanoTime() + WORK.toNanos();
@@ -77,7 +92,9 @@ class FileSystemStatusLabTest {
                 try (var out = new FileOutputStream(lab.mount("client1") + "/lazy/unfinished")) {
                     Await.until("a chunk without its second copy", Cluster.TIMEOUT, () -> {
                         out.write(new byte[1 << 16]);
-                        return lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress).endangeredChunks() > 0;
+                        return lab.queryMaster(Cluster.TIMEOUT, MasterProbe::chunkProgress)
+                                        .endangeredChunks()
+                                > 0;
                     });
                     assertNoWarning(cluster);
                 }
@@ -90,7 +107,8 @@ class FileSystemStatusLabTest {
 
     private static void assertNoWarning(Cluster cluster) throws Exception {
         for (String node : cluster.candidates()) {
-            assertThat(cluster.lab().agent(node).poll().orElseThrow().problems()).isEmpty();
+            assertThat(cluster.lab().agent(node).poll().orElseThrow().problems())
+                    .isEmpty();
             String url = "http://" + cluster.lab().host(node).address() + ":9431/redundant";
             assertThat(cluster.on(node, "curl", "-si", url).output()).contains(" 200 ");
         }
@@ -101,7 +119,11 @@ class FileSystemStatusLabTest {
         for (String name : CLASSES.keySet()) {
             Path directory = lab.mount("client1").resolve(name);
             Path file = Files.writeString(directory.resolve("file" + round % 20), "round " + round);
-            Files.writeString(directory.resolve("log"), Files.readString(file), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.writeString(
+                    directory.resolve("log"),
+                    Files.readString(file),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
         }
         if (round % 20 == 0) {
             try (var mount = lab.mountTemporarily("client1")) {
@@ -112,7 +134,8 @@ class FileSystemStatusLabTest {
 
     @Test
     void witnessNamesAStoppedChunkserverAndRefusedMounts() throws Exception {
-        try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> SmallSite.installChunkservers(prepared.lab(), 1))) {
+        try (Cluster cluster = Cluster.start(
+                Cluster.spec().withHosts(2, 1, 0, 1), prepared -> SmallSite.installChunkservers(prepared.lab(), 1))) {
             Lab lab = cluster.lab();
             lab.awaitChunkserverDisks(Cluster.TIMEOUT);
             Files.writeString(lab.mount("client1").resolve("file"), "data");
@@ -127,7 +150,8 @@ class FileSystemStatusLabTest {
 
             cluster.awaitProblem("w1", "chunkservers-disconnected", standby + ":9422");
             cluster.awaitProblem("w1", "all-mounts-refused", mountName(lab, "client1"));
-            assertThat(cluster.mfsha("w1", "status").output()).contains("[chunks-endangered] " + standby + ": 1 chunk", "0 connected, 1 REFUSED");
+            assertThat(cluster.mfsha("w1", "status").output())
+                    .contains("[chunks-endangered] " + standby + ": 1 chunk", "0 connected, 1 REFUSED");
             assertThat(cluster.mfsha(leader, "doctor").output()).contains("[all-mounts-refused]");
             String url = "http://" + lab.host(leader).address() + ":9431/readyz";
             assertThat(cluster.on(leader, "curl", "-si", url).output()).contains(" 503 ");
@@ -143,7 +167,8 @@ class FileSystemStatusLabTest {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 1, 1))) {
             Lab lab = cluster.lab();
             lab.awaitChunkserverDisks(Cluster.TIMEOUT);
-            try (var log = new FileOutputStream(lab.mount("client1").resolve("log").toFile(), true)) {
+            try (var log =
+                    new FileOutputStream(lab.mount("client1").resolve("log").toFile(), true)) {
                 log.write(1);
                 log.getFD().sync();
                 awaitOutput(cluster, "w1", "status", "Mounts:       1 connected");
@@ -157,7 +182,10 @@ class FileSystemStatusLabTest {
                 }
 
                 for (String command : List.of("history", "status")) {
-                    Await.until("the " + command + " to drop the mount", Cluster.TIMEOUT, () -> !cluster.mfsha("w1", command).output().contains("not reconnect"));
+                    Await.until(
+                            "the " + command + " to drop the mount",
+                            Cluster.TIMEOUT,
+                            () -> !cluster.mfsha("w1", command).output().contains("not reconnect"));
                 }
             }
         }
@@ -168,6 +196,9 @@ class FileSystemStatusLabTest {
     }
 
     private static void awaitOutput(Cluster cluster, String node, String command, String text) throws Exception {
-        Await.until("'" + text + "' in the " + command, Cluster.TIMEOUT, () -> cluster.mfsha(node, command).output().contains(text));
+        Await.until(
+                "'" + text + "' in the " + command,
+                Cluster.TIMEOUT,
+                () -> cluster.mfsha(node, command).output().contains(text));
     }
 }

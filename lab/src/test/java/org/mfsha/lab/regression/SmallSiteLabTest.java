@@ -70,8 +70,7 @@ class SmallSiteLabTest {
                 assertThat(StoredChunk.findDefects(cluster.lab(), List.of(directory), Cluster.TIMEOUT))
                         .isEmpty();
                 assertThat(before).contains("Redundant:  NO", "CRITICAL [chunks-endangered]");
-                assertThat(during)
-                        .contains("wait for the chunkservers on " + leader);
+                assertThat(during).contains("wait for the chunkservers on " + leader);
                 cluster.awaitNoProblem(cluster.leader().node(), "chunks-missing");
             }
         }

@@ -73,7 +73,11 @@ final class StorageClassReader {
             Header header = headers.get(state);
             rules.add(new Rule(readCopies(in, header, isVersion4), header.distinct(), chunks[state], belowGoal[state]));
         }
-        return new StorageClass(name, assigned, created > 0 ? created : rules.getFirst().copies().size(), List.copyOf(rules));
+        return new StorageClass(
+                name,
+                assigned,
+                created > 0 ? created : rules.getFirst().copies().size(),
+                List.copyOf(rules));
     }
 
     private static Header readHeader(PayloadReader in, boolean isVersion4, boolean hasParts) throws ProtocolException {
@@ -99,7 +103,9 @@ final class StorageClassReader {
 
     /** A chunkserver must have all labels of one of the masks. Without a mask, any chunkserver matches. */
     private static IntPredicate readMasks(PayloadReader in) throws ProtocolException {
-        int[] masks = IntStream.of(in.i32(), in.i32(), in.i32(), in.i32()).takeWhile(mask -> mask != 0).toArray();
+        int[] masks = IntStream.of(in.i32(), in.i32(), in.i32(), in.i32())
+                .takeWhile(mask -> mask != 0)
+                .toArray();
         return labels -> masks.length == 0 || IntStream.of(masks).anyMatch(mask -> (labels & mask) == mask);
     }
 

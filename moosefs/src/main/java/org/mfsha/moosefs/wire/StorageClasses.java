@@ -29,9 +29,13 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
     public record StorageClass(String name, boolean assigned, int createdCopies, List<Rule> states) {
         /** Counts the chunks that lack copies, if the chunks of this class start with a single copy. */
         private long awaitingSecondCopy() {
-            boolean startsWithOne = createdCopies == 1 || states.getFirst().copies().size() == 1;
+            boolean startsWithOne =
+                    createdCopies == 1 || states.getFirst().copies().size() == 1;
             return startsWithOne
-                    ? states.stream().filter(rule -> rule.copies().size() > 1).mapToLong(Rule::belowGoal).sum()
+                    ? states.stream()
+                            .filter(rule -> rule.copies().size() > 1)
+                            .mapToLong(Rule::belowGoal)
+                            .sum()
                     : 0;
         }
     }
@@ -57,7 +61,10 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
         }
 
         private boolean isSatisfiedBy(List<Chunkserver> servers) {
-            long groups = servers.stream().map(server -> server.labels() & distinct).distinct().count();
+            long groups = servers.stream()
+                    .map(server -> server.labels() & distinct)
+                    .distinct()
+                    .count();
             Map<Chunkserver, IntPredicate> placed = new HashMap<>();
             for (IntPredicate copy : copies) {
                 if (!place(copy, servers, placed, new HashSet<>())) {
@@ -88,7 +95,12 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
 
     /** Returns the number of endangered chunks beyond those of the classes whose chunks start with a single copy. */
     public long unexpectedlyEndangered() {
-        return Math.max(0, endangeredChunks - classes.stream().mapToLong(StorageClass::awaitingSecondCopy).sum());
+        return Math.max(
+                0,
+                endangeredChunks
+                        - classes.stream()
+                                .mapToLong(StorageClass::awaitingSecondCopy)
+                                .sum());
     }
 
     /**
@@ -99,10 +111,12 @@ public record StorageClasses(List<StorageClass> classes, long endangeredChunks) 
      * @param all all connected chunkservers
      */
     public List<String> fittingOnHost(List<Chunkserver> host, List<Chunkserver> all) {
-        boolean isEmpty = classes.stream().flatMap(each -> each.states().stream()).allMatch(rule -> rule.chunks() == 0);
+        boolean isEmpty =
+                classes.stream().flatMap(each -> each.states().stream()).allMatch(rule -> rule.chunks() == 0);
         return classes.stream()
                 .filter(each -> each.states().stream()
-                        .anyMatch(rule -> (isEmpty ? each.assigned() : rule.chunks() > 0) && rule.fitsOnHost(host, all)))
+                        .anyMatch(
+                                rule -> (isEmpty ? each.assigned() : rule.chunks() > 0) && rule.fitsOnHost(host, all)))
                 .map(StorageClass::name)
                 .toList();
     }

@@ -351,6 +351,8 @@ final class Chunks {
                 false,
                 missing > 0 ? goal : 0,
                 expected > 0 ? goal : 0,
-                fewest, 0, 0);
+                fewest,
+                0,
+                0);
     }
 }

@@ -97,8 +97,8 @@ class MasterProbeTest {
                 });
                 MasterProbe probe = MasterProbe.connect(master.address(), LONG_TIMEOUT)) {
             assertThat(probe.chunkProgress())
-                    .isEqualTo(
-                            new ChunkProgress(60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, false, 3, 3, 1, 122, 60));
+                    .isEqualTo(new ChunkProgress(
+                            60 + 50 + 10, 6 + 12 + 60 + 100 + 10, 50, 3 + 4, true, false, 3, 3, 1, 122, 60));
         }
     }
 

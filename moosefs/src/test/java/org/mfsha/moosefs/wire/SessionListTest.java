@@ -23,7 +23,8 @@ final class SessionListTest {
             out.writeBytes(info);
             out.write(new byte[4 + 27 + 16 * 8]);
         }
-        return SessionList.parse(new Packet(Packet.SESSION_LIST_REPLY, bytes.toByteArray()), new MooseVersion(3, 0, 117), "master");
+        return SessionList.parse(
+                new Packet(Packet.SESSION_LIST_REPLY, bytes.toByteArray()), new MooseVersion(3, 0, 117), "master");
     }
 
     @Test

@@ -16,19 +16,37 @@ final class FileSystemMetrics {
             gauges(
                     "mfsha_chunkservers",
                     "Chunkservers by state: connected, or absent, which includes those without a working disk.",
-                    samples(FileSystemStatus::chunkservers, servers -> List.of(inState("connected", servers.connected()), inState("absent", servers.absent())))),
+                    samples(
+                            FileSystemStatus::chunkservers,
+                            servers -> List.of(
+                                    inState("connected", servers.connected()), inState("absent", servers.absent())))),
             gauges(
                     "mfsha_chunkserver_absent_since_timestamp_seconds",
                     "Time at which the current leader first missed a chunkserver, for up to 100 absent ones.",
-                    samples(FileSystemStatus::chunkservers, servers -> servers.unavailable().stream().map(FileSystemMetrics::since).toList())),
+                    samples(
+                            FileSystemStatus::chunkservers,
+                            servers -> servers.unavailable().stream()
+                                    .map(FileSystemMetrics::since)
+                                    .toList())),
             gauges(
                     "mfsha_mounts",
                     "Mounts by state: connected, absent or refused.",
-                    samples(FileSystemStatus::mounts, mounts -> List.of(inState("connected", mounts.connected()), inState("absent", mounts.absent()), inState("refused", mounts.refused())))),
+                    samples(
+                            FileSystemStatus::mounts,
+                            mounts -> List.of(
+                                    inState("connected", mounts.connected()),
+                                    inState("absent", mounts.absent()),
+                                    inState("refused", mounts.refused())))),
             gauges("mfsha_chunks", "Chunks that belong to files.", chunks(ChunkCounts::total)),
             gauges("mfsha_missing_chunks", "Chunks without a valid copy.", chunks(ChunkCounts::missing)),
-            gauges("mfsha_endangered_chunks", "Chunks that have one copy, although they should have more by now.", chunks(ChunkCounts::endangered)),
-            gauges("mfsha_single_copy_chunks", "Chunks that have one copy by design.", chunks(ChunkCounts::singleCopy)));
+            gauges(
+                    "mfsha_endangered_chunks",
+                    "Chunks that have one copy, although they should have more by now.",
+                    chunks(ChunkCounts::endangered)),
+            gauges(
+                    "mfsha_single_copy_chunks",
+                    "Chunks that have one copy by design.",
+                    chunks(ChunkCounts::singleCopy)));
 
     private FileSystemMetrics() {}
 
@@ -48,6 +66,7 @@ final class FileSystemMetrics {
 
     private static <T> Function<Snapshot, List<Sample>> samples(
             Function<FileSystemStatus, Optional<T>> part, Function<T, List<Sample>> values) {
-        return snapshot -> snapshot.status().fileSystem().flatMap(part).map(values).orElse(List.of());
+        return snapshot ->
+                snapshot.status().fileSystem().flatMap(part).map(values).orElse(List.of());
     }
 }

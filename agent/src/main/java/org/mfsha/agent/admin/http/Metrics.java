@@ -10,7 +10,11 @@ public final class Metrics {
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     public static final List<Metric> ALL = Stream.of(
-                    ClusterMetrics.ALL, FileSystemMetrics.ALL, TakeoverMetrics.ALL, RecoveryMetrics.ALL, AgentMetrics.ALL)
+                    ClusterMetrics.ALL,
+                    FileSystemMetrics.ALL,
+                    TakeoverMetrics.ALL,
+                    RecoveryMetrics.ALL,
+                    AgentMetrics.ALL)
             .flatMap(List::stream)
             .toList();
 

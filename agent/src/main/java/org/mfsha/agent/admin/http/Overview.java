@@ -34,7 +34,9 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
         map.put(
                 "points",
                 statusHistory.after(after).stream().map(Overview::toMap).toList());
-        List<TakeoverRecord> takeovers = snapshot.takeovers().stream().filter(takeover -> !takeover.leader().isEmpty()).toList();
+        List<TakeoverRecord> takeovers = snapshot.takeovers().stream()
+                .filter(takeover -> !takeover.leader().isEmpty())
+                .toList();
         List<TakeoverRecord> recent = takeovers.subList(Math.max(0, takeovers.size() - MAX_NOTES), takeovers.size());
         map.put("takeoverNotes", RecordJson.toJsonValue(TakeoverNotes.of(recent)));
         map.put("version", ProgramVersion.get());

@@ -13,7 +13,12 @@ import java.util.Optional;
  * @param absentSessions the first MooseFS sessions with unknown reservations that did not reconnect in time
  * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others
  */
-public record AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions, Optional<String> absentMounts) {
+public record AppendOutcome(
+        boolean preserved,
+        int fileCount,
+        List<String> files,
+        List<Long> absentSessions,
+        Optional<String> absentMounts) {
     private static final int MAX_FILES = 3;
     private static final int MAX_SESSIONS = 8;
 

@@ -27,7 +27,9 @@ public record PeerCounts(int connected, int absent, int refused, List<Unavailabl
 
     /** Counts the unavailable peers, and lists the first ones. Only their addresses are passed to {@code hostName}. */
     public static PeerCounts of(int connected, Collection<UnavailablePeer> all, UnaryOperator<String> hostName) {
-        int refused = (int) all.stream().filter(peer -> peer.state() == UnavailablePeer.State.REFUSED).count();
+        int refused = (int) all.stream()
+                .filter(peer -> peer.state() == UnavailablePeer.State.REFUSED)
+                .count();
         List<UnavailablePeer> listed = all.stream()
                 .sorted(Comparator.comparing(UnavailablePeer::state)
                         .thenComparing(UnavailablePeer::since, Comparator.reverseOrder())

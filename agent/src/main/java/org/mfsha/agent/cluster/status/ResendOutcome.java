@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param absentSessions the first MooseFS sessions that may have such a request, but did not reconnect in time
  * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others
  */
-public record ResendOutcome(int failedCount, List<String> failed, List<Long> absentSessions, Optional<String> absentMounts) {
+public record ResendOutcome(
+        int failedCount, List<String> failed, List<Long> absentSessions, Optional<String> absentMounts) {
     private static final int MAX_REQUESTS = 4;
     private static final int MAX_SESSIONS = 8;
 

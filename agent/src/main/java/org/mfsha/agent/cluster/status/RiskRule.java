@@ -42,12 +42,17 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         Layout layout = layout();
         List<Problem> problems = new ArrayList<>(status.problems());
         if (status.leader().isPresent() && !layout.hasStandby(Member::hot)) {
-            problems.addFirst(
-                    ProblemId.NO_HOT_STANDBY.problem(Problem.CLUSTER, "there is no hot standby: if the leader fails now, no node can take over", "solve the problems of the other candidates, or wait until one has loaded the metadata"));
+            problems.addFirst(ProblemId.NO_HOT_STANDBY.problem(
+                    Problem.CLUSTER,
+                    "there is no hot standby: if the leader fails now, no node can take over",
+                    "solve the problems of the other candidates, or wait until one has loaded the metadata"));
         }
         if (status.leader().isPresent() && !external && layout.spareVotes() < 1) {
-            problems.addFirst(ProblemId.NO_SPARE_VOTE.problem(Problem.CLUSTER, "only " + String.join(", ", layout.voting())
-                    + " can vote: if one of them fails now, the file system stops", "bring back the other nodes"));
+            problems.addFirst(ProblemId.NO_SPARE_VOTE.problem(
+                    Problem.CLUSTER,
+                    "only " + String.join(", ", layout.voting())
+                            + " can vote: if one of them fails now, the file system stops",
+                    "bring back the other nodes"));
         }
         problems = ProblemOrder.causesFirst(problems);
         Redundancy answer = whyNotRedundant(layout, problems)
@@ -67,11 +72,16 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             return Optional.of("the cluster has no leader");
         }
         if (!causes.isEmpty()) {
-            List<String> down = layout.members().stream().map(Member::node).filter(node -> !node.reachable()).map(NodeStatus::name).toList();
+            List<String> down = layout.members().stream()
+                    .map(Member::node)
+                    .filter(node -> !node.reachable())
+                    .map(NodeStatus::name)
+                    .toList();
             String first = down.isEmpty() ? "" : String.join(" and ", down) + " unreachable, ";
             return Optional.of("cannot lose a host now: " + first + String.join(", ", causes));
         }
-        List<String> unknown = layout.voting().stream().filter(status::lacksReportOf).toList();
+        List<String> unknown =
+                layout.voting().stream().filter(status::lacksReportOf).toList();
         if (!unknown.isEmpty()) {
             return Optional.of("the state of " + String.join(", ", unknown) + " is unknown");
         }

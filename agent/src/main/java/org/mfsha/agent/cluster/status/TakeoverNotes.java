@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
  * @param warnings one line for each risk
  * @param gap explains the epochs between the previous takeover and this one; empty if there are none
  */
-public record TakeoverNotes(long epoch, String verdict, boolean mayHaveLoss, List<String> warnings, Optional<String> gap) {
+public record TakeoverNotes(
+        long epoch, String verdict, boolean mayHaveLoss, List<String> warnings, Optional<String> gap) {
     /** Returns the notes for each of a node's takeovers, which must be ordered by epoch. */
     public static List<TakeoverNotes> of(List<TakeoverRecord> history) {
         return IntStream.range(0, history.size())
@@ -87,7 +88,9 @@ public record TakeoverNotes(long epoch, String verdict, boolean mayHaveLoss, Lis
             recovery.resends().map(ResendOutcome::warnings).ifPresent(lines::addAll);
         });
         takeover.warning().ifPresent(lines::add);
-        takeover.reverted().filter(RevertedChunks::mayLackWrites).ifPresent(chunks -> lines.add(chunks.warning(takeover.leader())));
+        takeover.reverted()
+                .filter(RevertedChunks::mayLackWrites)
+                .ifPresent(chunks -> lines.add(chunks.warning(takeover.leader())));
         return List.copyOf(lines);
     }
 }

@@ -123,10 +123,19 @@ final class MetricsTest {
     @Test
     void exportsOnlyTheKnownPartsOfTheFileSystem() {
         var absent = new UnavailablePeer("m3", "10.0.0.3", "9422", UnavailablePeer.State.ABSENT, Instant.EPOCH);
-        var fileSystem = new FileSystemStatus(Optional.of(new PeerCounts(2, 1, 0, List.of(absent))), Optional.empty(), Optional.of(new ChunkCounts(90, 3, 4, 5)));
+        var fileSystem = new FileSystemStatus(
+                Optional.of(new PeerCounts(2, 1, 0, List.of(absent))),
+                Optional.empty(),
+                Optional.of(new ChunkCounts(90, 3, 4, 5)));
 
-        assertThat(Metrics.format(Snapshots.withStatus(StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))
-                .contains("mfsha_chunkservers{state=\"absent\"} 1\n", "{host=\"m3\",endpoint=\"10.0.0.3:9422\"} 0\n", "mfsha_missing_chunks 3\n", "mfsha_endangered_chunks 4\n", "mfsha_single_copy_chunks 5\n")
+        assertThat(Metrics.format(Snapshots.withStatus(
+                        StatusExamples.describing(Snapshots.seenBy("w1").status(), fileSystem))))
+                .contains(
+                        "mfsha_chunkservers{state=\"absent\"} 1\n",
+                        "{host=\"m3\",endpoint=\"10.0.0.3:9422\"} 0\n",
+                        "mfsha_missing_chunks 3\n",
+                        "mfsha_endangered_chunks 4\n",
+                        "mfsha_single_copy_chunks 5\n")
                 .doesNotContain("mfsha_mounts");
     }
 }

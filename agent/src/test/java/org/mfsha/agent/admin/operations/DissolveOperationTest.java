@@ -36,9 +36,7 @@ final class DissolveOperationTest {
     /** Loads the state for each request, as after a restart. */
     private String request(String origin, boolean dissolved) throws IOException, OperationException {
         return new DissolveOperation(new Dissolution(data), new CoreClient(new EventQueue(), view))
-                .run(
-                        Api.SetMaintenance.ofDissolution("m2", dissolved, "root"),
-                        Caller.LOCAL.onNode(origin));
+                .run(Api.SetMaintenance.ofDissolution("m2", dissolved, "root"), Caller.LOCAL.onNode(origin));
     }
 
     @Test

@@ -14,15 +14,13 @@ class LeaderProbeTest {
 
     @Test
     void replyRefutesReportAboutTheSameEndpoint() {
-        assertThat(reached.refutes(List.of(List.of("10.77.0.100:9421"))))
-                .isTrue();
+        assertThat(reached.refutes(List.of(List.of("10.77.0.100:9421")))).isTrue();
         assertThat(reached.refutes(List.of())).isFalse();
     }
 
     @Test
     void replyDoesNotRefuteReportAboutAnUnknownVirtualIp() {
-        var reports = List.of(
-                List.of("10.77.0.100:9421"), List.of("110.77.0.100:9421"));
+        var reports = List.of(List.of("10.77.0.100:9421"), List.of("110.77.0.100:9421"));
 
         assertThat(reached.refutes(reports)).isFalse();
     }

@@ -21,7 +21,8 @@ final class StartMonitorTest {
         Path key = directory.resolve("mfsha.key");
         var output = new PrintWriter(new StringWriter());
         assertThat(Cli.run(_ -> 0, output, output, "keygen", key.toString())).isZero();
-        var monitor = new StartMonitor(Files.writeString(directory.resolve("mfsha.cfg"), """
+        var monitor =
+                new StartMonitor(Files.writeString(directory.resolve("mfsha.cfg"), """
                 NODE_NAME = w1
                 CANDIDATES = m1@127.0.0.2, m2@127.0.0.3
                 WITNESSES = w1@127.0.0.1

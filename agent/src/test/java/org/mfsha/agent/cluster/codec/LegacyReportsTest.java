@@ -58,8 +58,8 @@ final class LegacyReportsTest {
                 false,
                 Optional.empty(),
                 Optional.of("w".repeat(200)),
-                Optional.of(
-                        new RevertedChunks(100_000, Optional.of(99_999L), Collections.nCopies(9, 4_000_000_000L), Instant.EPOCH)),
+                Optional.of(new RevertedChunks(
+                        100_000, Optional.of(99_999L), Collections.nCopies(9, 4_000_000_000L), Instant.EPOCH)),
                 Optional.of(1_000L));
 
         var sent = new NodeReport(
@@ -82,7 +82,9 @@ final class LegacyReportsTest {
         TakeoverRecord takeover = received.takeover().orElseThrow();
         assertThat(takeover.warning()).isEqualTo(record.warning());
         assertThat(takeover.reverted()).isEqualTo(record.reverted());
-        assertThat(takeover.phases().stream().mapToLong(TakeoverRecord.Phase::micros).sum())
+        assertThat(takeover.phases().stream()
+                        .mapToLong(TakeoverRecord.Phase::micros)
+                        .sum())
                 .isEqualTo(14_000_000);
     }
 
