@@ -118,8 +118,8 @@ public final class TakeoverHistory {
     }
 
     /**
-     * Returns the latest takeover for a node's report, if that node has performed it. Each node records the lost changes
-     * and the recovery itself, so they are omitted.
+     * Returns the latest takeover for a node's report, if that node has performed it. Each node records the lost
+     * changes and the recovery itself, so they are omitted.
      */
     public Optional<TakeoverRecord> reportedBy(String node) {
         return last().filter(takeover -> takeover.leader().equals(node))

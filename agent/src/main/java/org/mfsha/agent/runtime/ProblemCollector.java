@@ -50,7 +50,11 @@ final class ProblemCollector {
                     "make the settings identical and restart that node's agent"));
         }
         Optional<String> leader = StatusCollector.leader(nodes);
+        boolean isAlone = nodes.stream().filter(NodeStatus::reachable).count() == 1;
         for (NodeStatus node : nodes) {
+            if (!node.reachable()) {
+                problems.add(unreachable(node.name(), isAlone));
+            }
             addNodeProblems(node, leader.equals(Optional.of(node.name())), problems);
         }
         if (leader.isEmpty() && nodes.stream().anyMatch(node -> node.isBlockedBy(Reason.AWAITING_ADOPTION))) {
@@ -117,14 +121,16 @@ final class ProblemCollector {
                 "restrict access to AGENT_PORT to the cluster nodes");
     }
 
+    private static Problem unreachable(String node, boolean isAlone) {
+        return ProblemId.NODE_UNREACHABLE.problem(
+                node,
+                node + " is not reachable",
+                (isAlone ? "no other node answers, so check this host's own network first. Then " : "") + "ping "
+                        + node + ". If it answers, run `systemctl status mfsha` there, and check that AGENT_PORT is"
+                        + " open in all firewalls. Otherwise check its power and its network");
+    }
+
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {
-        if (!node.reachable()) {
-            problems.add(ProblemId.NODE_UNREACHABLE.problem(
-                    node.name(),
-                    node.name() + " is not reachable",
-                    "check that its agent is running (`systemctl status mfsha` on that node), that its network is up,"
-                            + " and that AGENT_PORT is open in all firewalls"));
-        }
         if (node.role() == Role.SUPERSEDED) {
             problems.add(ProblemId.NODE_SUPERSEDED.problem(
                     node.name(),

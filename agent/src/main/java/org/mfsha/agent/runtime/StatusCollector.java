@@ -51,7 +51,7 @@ final class StatusCollector {
             Problem.CLUSTER,
             "synchronous replication is inactive because no standby is in sync: if the "
                     + "leader's host fails now, the most recent acknowledged changes will be lost",
-            "start or repair a standby, or wait until it has caught up");
+            "start or repair a standby, or wait until it has caught up. It needs the leader's AGENT_PORT for TCP");
     private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
             Problem.CLUSTER,
             "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",

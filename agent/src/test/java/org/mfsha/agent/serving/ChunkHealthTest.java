@@ -23,12 +23,11 @@ import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
 
 /** The hosts m1, m2 and m3 have the labels A, B and C. */
 final class ChunkHealthTest {
-    private static final IntPredicate ANY = _ -> true;
 
     private final ChunkHealth health = new ChunkHealth(address -> address.replace("10.0.0.", "m"));
     private final List<Chunkserver> servers =
             new ArrayList<>(List.of(server(1, 9422, true), server(2, 9422, true), server(3, 9422, true)));
-    private List<IntPredicate> copies = List.of(ANY, ANY);
+    private List<IntPredicate> copies = List.of(_ -> true, _ -> true);
     private long missing;
     private boolean sawThemVanish = true;
     private long now;
@@ -134,7 +133,7 @@ final class ChunkHealthTest {
         copies = List.of(labels -> labels == 1, labels -> labels == 2);
         assertThat(sample(0, 0).problems()).isEmpty();
 
-        copies = List.of(ANY, ANY, ANY);
+        copies = List.of(_ -> true, _ -> true, _ -> true);
         assertThat(sample(0, 0).problems()).isEmpty();
     }
 

@@ -25,9 +25,9 @@ class HostRequirementsLabTest extends SharedClusterTests {
     /** Passes the agent's log through a pipe, and redirects its {@code /dev/log} to the directory of the host. */
     private static final String LAUNCHER = """
             #!/bin/sh -e
-            mfsha='%s'
+            mfsha='PROGRAM'
             if [ "$1" != run ]; then exec "$mfsha" "$@"; fi
-            export host="${3%%/etc/*}" # The arguments are: run -c LAB/HOST/etc/mfsha.cfg
+            export host="${3%/etc/*}" # The arguments are: run -c LAB/HOST/etc/mfsha.cfg
             sysctl -qw net.ipv4.ip_nonlocal_bind=1
             mkdir -p "$host/dev"
             ln -sf "$host/syslog" "$host/dev/log"
@@ -43,7 +43,9 @@ class HostRequirementsLabTest extends SharedClusterTests {
     @Override
     protected Cluster startCluster() throws Exception {
         LabSpec spec = Cluster.spec();
-        Path launcher = Files.writeString(directory.resolve("mfsha"), LAUNCHER.formatted(spec.agentProgram()));
+        Path launcher = Files.writeString(
+                directory.resolve("mfsha"),
+                LAUNCHER.replace("PROGRAM", spec.agentProgram().toString()));
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
         return Cluster.start(
                 spec.withAgentProgram(launcher), prepared -> HostDisk.FileSystem.EXT4.assign(prepared.lab()));

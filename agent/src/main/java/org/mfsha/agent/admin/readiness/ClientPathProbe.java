@@ -140,7 +140,7 @@ public final class ClientPathProbe {
                             : ProblemId.CLIENT_PATH.local(
                                     "the leader cannot connect to " + name + " (" + Failures.message(e)
                                             + "), and clients probably could not either",
-                                    "open the port in the firewall, also for the other candidates"));
+                                    "open the port in the firewall for clients and for the other candidates"));
         }
     }
 

@@ -238,7 +238,13 @@ public final class ReadinessMonitor implements AutoCloseable {
 
     /** Returns the latest leader; empty if that is this node. */
     private Optional<String> otherLeader() {
-        return cluster.history().last().map(TakeoverRecord::leader).filter(name -> !name.equals(self()));
+        // The history arrives over the stream, which may be blocked.
+        return cluster.view()
+                .get()
+                .leader()
+                .map(NodeId::name)
+                .or(() -> cluster.history().last().map(TakeoverRecord::leader))
+                .filter(name -> !name.equals(self()));
     }
 
     /** Returns the results that may keep this candidate from taking over. Does not block. */
