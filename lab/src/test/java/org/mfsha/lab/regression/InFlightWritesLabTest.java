@@ -11,13 +11,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,22 +65,11 @@ class InFlightWritesLabTest extends LostReplyTests {
                 .isEqualTo(new Commands.Result(0, ""));
     }
 
-    @AfterEach
-    void admitChunkservers() throws Exception {
-        removeFilters(standby);
-    }
-
     /**
      * Writes a stream with a single fsync at the end. In the middle, kills the leader's mfsmaster and runs the given
      * action. Then verifies the data on both mounts and all chunk copies.
      */
     private void assertStreamSurvivesTakeover(String name, WriteHistory history, ConcurrentAction afterTheTakeover)
-            throws Exception {
-        assertStreamSurvivesTakeover(name, history, () -> true, afterTheTakeover);
-    }
-
-    private void assertStreamSurvivesTakeover(
-            String name, WriteHistory history, Callable<?> beforeTheTakeover, ConcurrentAction afterTheTakeover)
             throws Exception {
         Path path = first.resolve(name);
         Files.write(path, new byte[(STREAM_BLOCKS + 1) * BLOCK_BYTES]);
@@ -98,7 +85,6 @@ class InFlightWritesLabTest extends LostReplyTests {
                     written.add(write);
                 }
                 Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
-                beforeTheTakeover.call();
                 cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
                 assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
                 assertThat(cluster.on("client1", "tc", "-s", "qdisc", "show", "dev", "eth0")
@@ -113,12 +99,15 @@ class InFlightWritesLabTest extends LostReplyTests {
                 setRateOfFirstClient(FULL_RATE);
             }
             file.force(true);
-            removeFilters(standby);
             written.forEach(WriteHistory.Write::markAcknowledged);
             pending.get(Cluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(history.violations(Files.readAllBytes(path))).isEmpty();
         assertThat(history.violations(Files.readAllBytes(second.resolve(name)))).isEmpty();
+        assertCopiesAreEqual();
+    }
+
+    private void assertCopiesAreEqual() throws Exception {
         var chunkCopies = new ChunkCopies(cluster.lab());
         chunkCopies.await(2);
         assertThat(chunkCopies.contentMismatches()).isEmpty();
@@ -191,41 +180,42 @@ class InFlightWritesLabTest extends LostReplyTests {
     /**
      * A request that has to wait for a chunk crashes an mfsmaster whose timers have not run yet.
      *
-     * <p>A chunkserver of MooseFS 3 writes nothing while it searches its table of 16 million slots for chunks to
-     * register (hddspacemgr.c, hdd_get_chunks_next_list_count; 3.0.117). On a busy machine, this outlasts the 2 s after
-     * which the mount gives up its lock. These chunkservers therefore register only before and after the stream.
+     * <p>The lock is kept by dropping the end of the write. A slow stream would not keep it reliably, because a
+     * chunkserver of MooseFS 3 can stall for longer than the mount's timeout while it registers.
      */
     @Tag("moosefs")
     @Test
     void readerOfASnapshotDoesNotCrashTheNewMaster() throws Exception {
         cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
         RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.TIMEOUT);
-        if (MooseFs.selected().version().major() == 3) {
-            filter(standby, "input", "iif != lo tcp dport 9420 reject with tcp reset");
-        }
-        List<FileChannel> copy = new ArrayList<>();
-        Callable<?> openSnapshot = () -> {
-            assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
-                            .exit())
-                    .isZero();
-            copy.add(FileChannel.open(second.resolve("read-copy")));
+        Path path = Files.writeString(first.resolve("read"), "old");
+        Object inode = Files.getAttribute(path, "unix:ino");
+        filter("client1", "output", "tcp dport 9421 @ih,0,32 436 drop"); // WRITE_CHUNK_END
+        Future<?> writer =
+                inBackground(() -> Files.writeString(path, "new", StandardOpenOption.WRITE, StandardOpenOption.SYNC));
+        Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
+        filter("client1", "output", "tcp dport 9421 drop");
+        assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
+                        .exit())
+                .isZero();
+
+        try (FileChannel copy = FileChannel.open(second.resolve("read-copy"))) {
             Thread.sleep(1_000 - System.currentTimeMillis() % 1_000); // The timers run on whole seconds.
-            return true;
-        };
-        assertStreamSurvivesTakeover("read", new WriteHistory(), openSnapshot, () -> {
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
             Files.createDirectory(second.resolve("reconnected"));
-            var reader = new FutureTask<>(() -> {
-                try (FileChannel file = copy.getFirst()) {
-                    return file.read(ByteBuffer.allocate(1));
-                }
-            });
-            Thread.ofPlatform().daemon().name("reader").start(reader);
+            Future<Integer> reader = inBackground(() -> copy.read(ByteBuffer.allocate(1)));
             if (MooseFs.selected().version().middle() != 57) { // 4.57.5 serves this read despite the lock.
                 assertThatThrownBy(() -> reader.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
             }
-            return reader;
-        });
+            assertThat(holdsLock(inode)).as("the inherited lock").isTrue();
+            removeFilters("client1");
+            result(writer);
+            assertThat(result(reader)).isOne();
+        }
 
+        assertThat(second.resolve("read")).hasContent("new");
+        assertCopiesAreEqual();
         assertThat(cluster.log(standby)).doesNotContain("signal 11");
     }
 
