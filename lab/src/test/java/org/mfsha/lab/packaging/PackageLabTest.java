@@ -91,7 +91,7 @@ class PackageLabTest {
             machine.run("rm", "-rf", "/usr/lib/jvm", "/usr/local/lib/jvm", "/opt/java");
             PackageFile.restoreCache(machine);
             assertThat(machine.run("dpkg", "--install", packagePath))
-                    .contains("the agent has not been started", "first-steps.txt");
+                    .contains("reloading systemd", "the agent has not been started", "first-steps.txt");
             PackageFile.saveCache(machine);
             assertThat(unitProperty(machine, "ActiveState")).isEqualTo("inactive");
         }
