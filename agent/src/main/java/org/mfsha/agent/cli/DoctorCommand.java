@@ -23,12 +23,17 @@ import picocli.CommandLine.Option;
         description = "Check that this host meets the requirements of mfsha and, if the agent is running, check "
                 + "the cluster too. Prints each problem with its impact and a remedy. Nothing is modified. "
                 + "The exit status is 10 if there are critical problems, 9 if there are only warnings, and 0 "
-                + "otherwise.")
+                + "otherwise. The findings in SILENCED_FINDINGS do not count.")
 final class DoctorCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
+
+    @Option(
+            names = {"-v", "--verbose"},
+            description = "also list each check that has passed")
+    private boolean verbose;
 
     @Override
     public Integer call() throws CommandException {
@@ -36,7 +41,7 @@ final class DoctorCommand extends AgentCommand {
         out().print(
                         json
                                 ? RecordJson.pretty(report.toMap()) + "\n"
-                                : FileNames.addTo(report.text(), agent.configFile()));
+                                : FileNames.addTo(report.text(verbose), agent.configFile()) + report.silencingHint());
         return report.worst()
                 .map(severity -> switch (severity) {
                     case CRITICAL -> ExitStatus.CRITICAL;

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.status.Problem;
@@ -104,7 +105,8 @@ final class SupportBundleCommand extends AgentCommand {
      * Omits the details, which quote the exports, and does not wrap lines, which would separate a path from its mask.
      */
     private String doctor() {
-        return DoctorReport.of(DoctorCommand.checks(agent.configFile())).findings().stream()
+        DoctorReport report = DoctorReport.of(DoctorCommand.checks(agent.configFile()));
+        return Stream.concat(report.findings().stream(), report.silenced().stream())
                 .map((Problem finding) ->
                         finding.severity() + " [" + finding.id().label() + "] " + finding.headline())
                 .collect(Collectors.joining("\n"));

@@ -64,6 +64,7 @@ public final class Key<T> {
     static final Key<Path> MASTER_DATA_PATH = new Key<>("MASTER_DATA_PATH", PATH, "/var/lib/mfs", HOST, RESTART);
     static final Key<Path> GUARD_PROGRAM = new Key<>("GUARD_PROGRAM", PATH, "", NODE, RESTART);
     public static final Key<Level> LOG_LEVEL = new Key<>("LOG_LEVEL", SEVERITY, "info", NODE, RELOAD);
+    public static final Key<String> SILENCED_FINDINGS = new Key<>("SILENCED_FINDINGS", TEXT, "", NODE, RELOAD);
 
     static final Key<ElectionMode> ELECTION = new Key<>("ELECTION", ELECTION_MODE, "internal", NODE, RESTART);
     static final Key<Long> SETTLE_MILLIS = new Key<>("SETTLE_MILLIS", number(0, 60_000), "1200", CLUSTER, RESTART);

@@ -37,6 +37,7 @@ final class JsonReference {
                         + " LostChangeList, `verify` a VerificationRun, and `member "
                         + "list` a list of Member. `doctor` prints `worst`"
                         + " (a severity or `none`), `findings` (a list of Problem), "
+                        + "`silenced` (the findings that `SILENCED_FINDINGS` lists), "
                         + "`skipped` (the checks that had nothing to examine, with the reasons) and "
                         + "`passed` (the subjects of the other checks)."
                         + " An optional member is left out if it is empty. Times are in ISO 8601.");

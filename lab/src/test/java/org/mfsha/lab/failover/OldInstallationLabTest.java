@@ -77,7 +77,7 @@ class OldInstallationLabTest {
     }
 
     private String doctor() throws Exception {
-        return cluster.mfsha("m1", "doctor").output();
+        return cluster.mfsha("m1", "doctor", "--verbose").output();
     }
 
     private void setClientPortKeys(String lines) throws IOException {

@@ -11,24 +11,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ProblemOrder;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Severity;
+import org.mfsha.moosefs.files.Printable;
 
 /**
  * The combined result of all doctor checks: the findings, in their {@link ProblemOrder}, and the checks that passed.
  * Immutable.
  *
  * @param findings the findings, without duplicates
+ * @param silenced the findings that the operator has accepted; they are not in {@code findings}
  * @param passed the subjects for which no check had a finding
  * @param notChecked the subjects that could not be examined in the current state, each with the reason
  */
-public record DoctorReport(List<Problem> findings, List<String> passed, List<String> notChecked) {
+public record DoctorReport(
+        List<Problem> findings, List<Problem> silenced, List<String> passed, List<String> notChecked) {
     private static final String MARGIN = " ".repeat(10);
     private static final int WIDTH = 100;
 
     public DoctorReport {
         findings = List.copyOf(findings);
+        silenced = List.copyOf(silenced);
         passed = List.copyOf(passed);
         notChecked = List.copyOf(notChecked);
     }
@@ -60,7 +65,12 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
                     .forEach(findings::add);
         }
         passed.removeAll(failed); // Several checks can have the same subject.
-        return new DoctorReport(ProblemOrder.causesFirst(findings), List.copyOf(passed), notChecked);
+        List<Problem> silenced = findings.stream()
+                .filter(finding -> checks.stream()
+                        .anyMatch(check -> check instanceof SilenceCheck silence && silence.silences(finding)))
+                .toList();
+        findings.removeAll(silenced);
+        return new DoctorReport(ProblemOrder.causesFirst(findings), silenced, List.copyOf(passed), notChecked);
     }
 
     /** Returns whether a problem of the agent repeats a finding of the doctor. Some IDs cover several causes. */
@@ -77,12 +87,17 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
         return findings.stream().map(Problem::severity).min(Comparator.naturalOrder());
     }
 
-    /** Formats the report for the terminal. */
+    /** Formats the report for the terminal, with only the number of the checks that have passed. */
     public String text() {
+        return text(false);
+    }
+
+    /** Formats the report for the terminal. If {@code verbose} is true, each check that has passed gets a line. */
+    public String text(boolean verbose) {
         StringBuilder text = new StringBuilder();
         for (Problem finding : findings) {
             text.append(String.format(Locale.ROOT, "%-9s ", finding.severity()));
-            appendWrapped(text, "[" + finding.id().label() + "] " + finding.headline());
+            appendWrapped(text, title(finding));
             for (String line : finding.detail().lines().toList()) {
                 text.append(MARGIN);
                 appendWrapped(text, line);
@@ -95,15 +110,36 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
             }
             text.append('\n');
         }
-        if (!notChecked.isEmpty()) {
-            text.append("Skipped:  ");
-            appendWrapped(text, String.join(", ", notChecked));
-        }
-        if (!passed.isEmpty()) {
-            text.append("Passed:   ");
-            appendWrapped(text, String.join(", ", passed));
-        }
+        appendList(text, "Silenced:", silenced.stream().map(DoctorReport::title).toList());
+        appendList(text, "Skipped:", notChecked);
+        String count = passed.size() + " checks; `mfsha doctor --verbose` lists them";
+        appendList(text, "Passed:", verbose || passed.size() < 2 ? passed : List.of(count));
         return text.toString();
+    }
+
+    private static String title(Problem finding) {
+        return "[" + finding.id().label() + "] " + finding.headline();
+    }
+
+    /** Returns a line on how to silence the findings that permit it, or an empty string if there are none. */
+    public String silencingHint() {
+        List<String> labels = findings.stream()
+                .map(Problem::id)
+                .filter(SilenceCheck::canSilence)
+                .map(ProblemId::label)
+                .distinct()
+                .toList();
+        return labels.isEmpty()
+                ? ""
+                : "\nTo accept " + String.join(" or ", labels)
+                        + ", add it to SILENCED_FINDINGS in mfsha.cfg, and run `mfsha reload`.\n";
+    }
+
+    private static void appendList(StringBuilder text, String heading, List<String> items) {
+        for (int i = 0; i < items.size(); i++) {
+            text.append(i == 0 ? heading + MARGIN.substring(heading.length()) : MARGIN);
+            appendWrapped(text, Printable.of(items.get(i)));
+        }
     }
 
     /** Appends a line that starts at the margin, wrapping it at {@link #WIDTH} columns. */
@@ -128,6 +164,7 @@ public record DoctorReport(List<Problem> findings, List<String> passed, List<Str
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("worst", worst().map(RecordJson::label).orElse("none"));
         map.put("findings", findings.stream().map(RecordJson::toMap).toList());
+        map.put("silenced", silenced.stream().map(RecordJson::toMap).toList());
         map.put("passed", passed);
         map.put("skipped", notChecked);
         return map;

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Exports;
@@ -46,6 +47,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
 public final class HostChecks {
     private static final Path ROOT = Path.of("/");
     private static final Path PROC = Path.of("/proc");
+    private static final Path SYSTEMD = Path.of("/run/systemd/system");
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     private final Config config;
@@ -79,6 +81,7 @@ public final class HostChecks {
         }
         Node self = config.cluster().self();
         checks.add(ConfigurationCheck.of(config));
+        checks.add(SilenceCheck.of(config.value(Key.SILENCED_FINDINGS)));
         checks.add(KeyCheck.of(config.local().keyFile()));
         if (self.kind().hasReplica()) {
             collectCandidateChecks();
@@ -103,12 +106,14 @@ public final class HostChecks {
                     config.source().file(),
                     config.master().cfg(),
                     config.local().dataPath());
-            if (!Files.isDirectory(Path.of("/run/systemd/system"))
-                    && units.findings().isEmpty()) {
+            if (!Files.isDirectory(SYSTEMD) && units.findings().isEmpty()) {
                 return new NotChecked("the start at boot", "this host does not run systemd");
             }
             return isNew ? units.beforeFirstStart() : units;
         });
+        if (inUse.isPresent() && Files.isDirectory(SYSTEMD)) {
+            checkMounts();
+        }
         for (String name : List.of("mfschunkserver.cfg", "mfsmetalogger.cfg")) {
             Path cfg = config.master().cfg().resolveSibling(name);
             if (Files.exists(cfg)) {
@@ -157,6 +162,23 @@ public final class HostChecks {
                     "metadata",
                     () -> ExistingMetadataCheck.of(
                             config.master(), permitted, unmanagedMasterPid().isPresent()));
+        }
+    }
+
+    private void checkMounts() {
+        String instance = UnitsCheck.instanceName(config.source().file())
+                .map(name -> "@" + name)
+                .orElse("");
+        Predicate<String> isThisCluster = master -> resolver.resolve(master)
+                .filter(config.virtualIpAddresses()::contains)
+                .isPresent();
+        try {
+            checks.addAll(HostMounts.checks(ROOT, "mfsha-online" + instance + ".service", isThisCluster));
+        } catch (IOException e) {
+            checks.add(new CheckFailed("the mounts at boot", Failures.message(e)));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            checks.add(new CheckFailed("the mounts at boot", "the command was interrupted"));
         }
     }
 
@@ -231,6 +253,7 @@ public final class HostChecks {
                     ? List.of(
                             serving,
                             moving,
+                            CopiesCheck.of(master.chunkProgress(), agentState.beforeFirstLeader()),
                             ChunkserverAccessCheck.probe(
                                     serving, config.master().cfg()))
                     : List.of(serving, moving);

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
@@ -46,6 +47,44 @@ final class DoctorReportTest {
                 Passed:   ports
                 """);
         assertThat(report.toMap()).containsEntry("worst", "critical");
+    }
+
+    @Test
+    void listsPassedChecksOnlyOnRequest() {
+        var report = DoctorReport.of(List.of(new StubCheck("disk", List.of()), new StubCheck("ports", List.of())));
+
+        assertThat(report.text()).isEqualTo("Passed:   2 checks; `mfsha doctor --verbose` lists them\n");
+        assertThat(report.text(true)).isEqualTo("Passed:   disk\n          ports\n");
+    }
+
+    @Test
+    void silencedFindingStaysVisibleButDoesNotCount() {
+        var copies = new CopiesCheck(2, 0);
+        var report = DoctorReport.of(List.of(copies, SilenceCheck.of("chunkserver-fsync, single-copy")));
+
+        assertThat(DoctorReport.of(List.of(copies)).silencingHint()).contains("single-copy");
+        assertThat(report.silencingHint()).isEmpty();
+        assertThat(report.worst()).isEmpty();
+        assertThat(report.passed()).doesNotContain(copies.subject());
+        assertThat(report.text()).startsWith("Silenced: [single-copy] 2 chunks have a goal of one copy\n");
+        assertThat(report.toMap().get("silenced")).asString().contains("single-copy");
+    }
+
+    @Test
+    void criticalOrUnknownIdIsReportedInsteadOfSilenced() {
+        var report =
+                DoctorReport.of(List.of(new StubCheck("agent", List.of(BROKEN)), SilenceCheck.of("config-error,typo")));
+
+        assertThat(report.findings())
+                .map(Problem::id)
+                .containsExactlyInAnyOrder(ProblemId.CONFIG_ERROR, ProblemId.CONFIG_PROBLEM, ProblemId.CONFIG_PROBLEM);
+    }
+
+    @Test
+    void noCriticalFindingAndNoProblemOfTheStatusCanBeSilenced() {
+        assertThat(ProblemId.values())
+                .filteredOn(SilenceCheck::canSilence)
+                .allMatch(id -> id.severity() != Severity.CRITICAL && id.scope() == Scope.DOCTOR);
     }
 
     @Test
@@ -151,6 +190,7 @@ final class DoctorReportTest {
     void worstSeverityCountsAConsequenceThatFollowsItsCause() {
         var report = new DoctorReport(
                 List.of(ProblemId.NODE_UNREACHABLE.local("", ""), ProblemId.NO_HOT_STANDBY.local("", "")),
+                List.of(),
                 List.of(),
                 List.of());
 
