@@ -142,7 +142,7 @@ static bool acquire_address(struct guard *guard, int64_t lease) {
     }
     if (error != 0 && error != EEXIST) {
         arm_lease(guard, 0);
-        send_event("error cannot add the address: %s", strerrordesc_np(error));
+        send_event("error serve-failed cannot add the address: %s", strerrordesc_np(error));
         return false;
     }
     guard->serving = true;
@@ -195,7 +195,7 @@ static void restore_address(struct guard *guard) {
 
 static void serve(struct guard *guard, int64_t lease) {
     if (guard->suspended) {
-        send_event("error mfsmaster is suspended; send resume or kill");
+        send_event("error serve-failed mfsmaster is suspended; send resume or kill");
     } else {
         int64_t previous = guard->lease;
         if (acquire_address(guard, lease < previous ? previous : lease)) {

@@ -19,12 +19,18 @@ import org.mfsha.linux.BootClock;
  * it is too old to be shown. Times are nanoseconds of {@link BootClock}. Thread-safe.
  *
  * <p>Each heartbeat comes with the version of its sender's report. If this table has that version, the report is
- * confirmed without any further traffic. Versions are only compared for equality, and each agent process starts at a
- * random one. A delayed datagram or a restart therefore causes one more fetch at worst.
+ * confirmed without a fetch, for up to {@link #REFETCH_INTERVAL}. Versions are only compared for equality, and each
+ * agent process starts at a random one. A delayed datagram or a restart therefore causes one more fetch at worst.
  */
 public final class ReportTable {
     /** A report is unknown if it was not confirmed for this long. This allows for several attempts to fetch it. */
     static final Duration MAX_AGE = Duration.ofSeconds(5);
+
+    /**
+     * An unchanged report is fetched again after this time. A firewall that has begun to refuse new connections would
+     * otherwise go unnoticed until a takeover, after which the standbys could not connect to the new leader.
+     */
+    static final Duration REFETCH_INTERVAL = Duration.ofSeconds(15);
 
     /** The longest time for which a fetch delays the status. In a local network, it takes a few milliseconds. */
     private static final Duration FETCH_WAIT = Duration.ofMillis(300);
@@ -35,6 +41,7 @@ public final class ReportTable {
     private static final class Slot {
         Optional<Versioned> held = Optional.empty();
         long announcedVersion;
+        long refetchAt;
         long validUntil = Long.MIN_VALUE;
         Optional<Long> fetchingSince = Optional.empty();
         Optional<String> failure = Optional.empty();
@@ -79,7 +86,7 @@ public final class ReportTable {
     synchronized boolean onAnnounced(String node, long version, long now) {
         Slot slot = slot(node);
         slot.announcedVersion = version;
-        if (slot.hasAnnouncedVersion()) {
+        if (slot.hasAnnouncedVersion() && now < slot.refetchAt) {
             slot.confirm(now);
             return false;
         }
@@ -94,7 +101,9 @@ public final class ReportTable {
     synchronized void onFetched(String node, Versioned reply) {
         Slot slot = slot(node);
         slot.held = Optional.of(reply);
-        slot.confirm(slot.fetchingSince.orElseThrow());
+        long requestedAt = slot.fetchingSince.orElseThrow();
+        slot.confirm(requestedAt);
+        slot.refetchAt = requestedAt + REFETCH_INTERVAL.toNanos();
         slot.fetchingSince = Optional.empty();
         notifyAll();
     }

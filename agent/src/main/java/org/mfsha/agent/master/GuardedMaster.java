@@ -477,7 +477,7 @@ public final class GuardedMaster implements AutoCloseable {
 
     private void onError(String line) {
         LOG.log(Level.ERROR, "guard: {0}", line);
-        if (line.contains("cannot add") || line.contains("is suspended")) {
+        if (line.startsWith("error serve-failed ")) {
             virtualIpAdded.completeExceptionally(new IOException("guard: " + line));
         }
     }

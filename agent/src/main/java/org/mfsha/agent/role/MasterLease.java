@@ -13,6 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongUnaryOperator;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.serving.StandbyPromotion;
@@ -196,9 +198,10 @@ public final class MasterLease {
     }
 
     /** Returns why this node's serving mfsmaster terminated, if it did so within the last day and was not killed. */
-    public Optional<String> recentTermination() {
+    public Optional<Problem> recentTermination() {
         return termination
                 .filter(last -> BootClock.nanos() - last.atNanos() < TERMINATION_REPORT_PERIOD.toNanos())
-                .map(Termination::message);
+                .map(last ->
+                        ProblemId.MASTER_TERMINATED.local(last.message(), "see `journalctl -u mfsha` on that node"));
     }
 }

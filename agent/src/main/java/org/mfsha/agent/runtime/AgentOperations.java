@@ -91,9 +91,7 @@ final class AgentOperations {
         this.permits = new RestartPermits(cluster.members()::cluster, cluster.peers());
         var failover = new FailoverOperation(self, cluster.core(), node);
 
-        table.add(
-                Api.STATUS,
-                (caller, _) -> status.collect().forRelease(caller.release().orElse("")));
+        table.add(Api.STATUS, (_, _) -> status.collect());
         table.add(Api.HISTORY, (_, _) -> cluster.history().all());
         table.add(
                 Api.VERIFICATIONS,

@@ -33,7 +33,6 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.cluster.transport.StreamHandler;
@@ -155,6 +154,7 @@ final class Candidate implements LocalNode {
         registry.registerSingle(virtualIpMonitor::problem);
         registry.registerSingle(unmanagedMaster::problem);
         registry.registerSingle(outdatedFiles::problem);
+        registry.registerSingle(replica.leader().lease()::recentTermination);
     }
 
     private List<Condition> conditions() {
@@ -265,14 +265,7 @@ final class Candidate implements LocalNode {
 
     @Override
     public ReadinessMonitor.Results checks() {
-        return readiness.results(
-                Optional.of(configSync),
-                virtualIpMonitor.hardwareAddresses(),
-                replica.leader()
-                        .lease()
-                        .recentTermination()
-                        .map(reason ->
-                                ProblemId.MASTER_TERMINATED.local(reason, "see `journalctl -u mfsha` on that node")));
+        return readiness.results(Optional.of(configSync), virtualIpMonitor.hardwareAddresses());
     }
 
     @Override

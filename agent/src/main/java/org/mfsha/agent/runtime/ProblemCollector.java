@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.AppendOutcome;
@@ -145,7 +146,7 @@ final class ProblemCollector {
                     .map(reason -> ProblemId.STANDBY_NOT_READY.problem(
                             node.name(),
                             node.name() + (node.isRemote() ? " is not ready: " : " is not a hot standby: ") + reason,
-                            "if this persists, read `journalctl -u mfsha` on " + node.name()))
+                            remedyForStandby(node)))
                     .ifPresent(problems::add);
         }
         if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
@@ -154,6 +155,26 @@ final class ProblemCollector {
                     node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader",
                     "if this persists, check its network, disk and CPU load"));
         }
+    }
+
+    /** Returns the next step for a node that is not ready. Its own description of the reason can add details. */
+    private static String remedyForStandby(NodeStatus node) {
+        String name = node.name();
+        String readLog = "if this persists, read `journalctl -u mfsha` on " + name;
+        return Stream.of(Reason.values())
+                .filter(node::isBlockedBy)
+                .findFirst()
+                .map(reason -> switch (reason) {
+                    case MAINTENANCE -> "when the work is done, run `mfsha maintenance " + name + " off`";
+                    case NO_RESOURCES -> "run `df`, `df -i` and `systemctl status mfsha` on " + name;
+                    case NO_LINK, NO_SECONDARY_LINK, ISOLATED -> "run `ip link` on " + name + ", and check its network";
+                    case PORTS_IN_USE -> "find the other process with `ss -ltnp` on " + name;
+                    case CLOCK_WRONG -> "run `timedatectl` on " + name + ", and synchronize its clock";
+                    case MOOSEFS_OUTDATED -> "install the leader's version of MooseFS on " + name;
+                    case DEGRADED -> "solve the other problems of " + name;
+                    default -> readLog;
+                })
+                .orElse(readLog);
     }
 
     private static String maintenanceHints(List<NodeStatus> nodes) {

@@ -248,7 +248,9 @@ final class StatusCollector {
         List<Problem> all = new ArrayList<>();
         pauses.problem(health.reports()).ifPresent(all::add);
         all.addAll(ProblemCollector.list(nodes, mismatchedPeers, history.last()));
-        nodes.stream().filter(NodeStatus::reachable).forEach(node -> all.addAll(reportedBy(node)));
+        nodes.stream()
+                .filter(node -> node.reachable() && !isSelf(node.name()))
+                .forEach(peer -> all.addAll(reportedBy(peer)));
         all.addAll(localProblems.get());
         all.addAll(history.recentlyReverted());
         boolean noSynchronousStandby =
@@ -288,12 +290,12 @@ final class StatusCollector {
         return node.equals(members.cluster().self().name());
     }
 
-    /** Returns the problems in the report of a reachable node, or the problem that its report is missing. */
+    /** Returns the problems in the report of a reachable peer, or the problem that its report is missing. */
     private List<Problem> reportedBy(NodeStatus node) {
         String name = node.name();
         Optional<NodeReport> report = health.reports().current(name, node.role() == Role.LEADER, BootClock.nanos());
         if (report.isEmpty()) {
-            return isSelf(name) ? List.of() : List.of(health.reports().missing(name));
+            return List.of(health.reports().missing(name));
         }
         return report.get().problems().stream()
                 .filter(found -> isNews(name, found))
@@ -302,9 +304,6 @@ final class StatusCollector {
 
     /** Returns whether a problem in a report is one that this node does not list otherwise. */
     private boolean isNews(String reporter, Problem found) {
-        if (isSelf(reporter)) {
-            return found.id() == ProblemId.MASTER_TERMINATED;
-        }
         return found.id() == ProblemId.NODE_UNREACHABLE
                 ? Stream.of(reporter, found.subject())
                         .allMatch(node -> isSelf(node) || peers.isSteadilyReachable(new NodeId(node)))

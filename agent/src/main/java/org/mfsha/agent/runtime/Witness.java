@@ -81,7 +81,7 @@ final class Witness implements LocalNode {
 
     @Override
     public ReadinessMonitor.Results checks() {
-        return readiness.results(Optional.empty(), List.of(), Optional.empty());
+        return readiness.results(Optional.empty(), List.of());
     }
 
     @Override

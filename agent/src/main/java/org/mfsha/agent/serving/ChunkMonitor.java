@@ -46,13 +46,12 @@ final class ChunkMonitor implements LeaderTask {
     private final Placeholders placeholders;
     private final BooleanSupplier olderCandidate;
     private final UnverifiedChunks unverified;
-    private final RetryUntilDone.Attempt enableJobs;
 
     @GuardedBy("this")
     private boolean registered;
 
     @GuardedBy("this")
-    private boolean jobsEnabled;
+    private final ChunkJobStarter jobs;
 
     @GuardedBy("this")
     private final ChunkHealth health;
@@ -84,7 +83,7 @@ final class ChunkMonitor implements LeaderTask {
         this.olderCandidate = olderCandidate;
         this.unverified = unverified;
         this.health = health;
-        this.enableJobs = enableJobs;
+        this.jobs = new ChunkJobStarter(enableJobs);
     }
 
     @Override
@@ -127,17 +126,8 @@ final class ChunkMonitor implements LeaderTask {
             return;
         }
         // Also without placeholders, because a site without repairs would be worse off than with plain MooseFS.
-        if (registered && !jobsEnabled) {
-            try {
-                enableJobs.run();
-                jobsEnabled = true;
-                LOG.log(Level.INFO, "chunk replication is enabled");
-            } catch (IOException e) {
-                found.add(ProblemId.CHUNK_REPAIR_DISABLED.local(
-                        "could not enable chunk replication, so MooseFS does not replace lost copies",
-                        Failures.message(e),
-                        "make DATA_PATH writable, or run `mfsha switchover`"));
-            }
+        if (registered) {
+            jobs.ensureStarted().ifPresent(found::add);
         }
         found.stream()
                 .filter(problem -> problems.stream().noneMatch(old -> old.id() == problem.id()))

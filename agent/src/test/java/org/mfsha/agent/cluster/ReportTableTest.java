@@ -44,6 +44,22 @@ final class ReportTableTest {
     }
 
     @Test
+    void blockedPortIsNoticedAlthoughTheReportIsUnchanged() {
+        long due = ReportTable.REFETCH_INTERVAL.toNanos();
+        assertThat(table.onAnnounced("m1", 1, due - 1)).isFalse();
+        assertThat(table.onAnnounced("m1", 1, due)).isTrue();
+        table.onFailed("m1", "timed out");
+        assertThat(table.current("m1", false, due)).as("after one failure").isPresent();
+
+        assertThat(table.onAnnounced("m1", 1, due + LATER)).isTrue();
+        assertThat(table.current("m1", false, due + LATER)).isEmpty();
+
+        table.onFetched("m1", new ReportTable.Versioned(1, HEALTHY));
+        assertThat(table.current("m1", false, due + LATER)).isPresent();
+        assertThat(table.onAnnounced("m1", 1, due + LATER)).isFalse();
+    }
+
+    @Test
     void lateReplyIsAsOldAsItsRequest() {
         table.onAnnounced("m1", 2, 0);
         table.onAnnounced("m1", 3, LATER);

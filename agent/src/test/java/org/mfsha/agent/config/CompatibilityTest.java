@@ -9,13 +9,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -34,9 +32,7 @@ import org.mfsha.agent.cluster.crypto.KeyRing;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.ElectionSettingsFile;
@@ -151,23 +147,6 @@ final class CompatibilityTest {
 
         assertContains(RecordJson.toJsonValue(RecordJson.read(Status.class, status)), status);
         assertContains(RecordJson.toJsonValue(RecordJson.readList(TakeoverRecord.class, history)), history);
-    }
-
-    @Test
-    void statusForOldCommandsHasExactlyTheProblemIdsThatTheyKnow() throws IOException {
-        List<Problem> all = Stream.of(ProblemId.values())
-                .filter(id -> id.scope() != Scope.DOCTOR)
-                .map(id -> id.problem(Problem.CLUSTER, "", ""))
-                .toList();
-        List<String> known = new ArrayList<>(Files.readAllLines(RELEASES.resolve(PREVIOUS, "problem-ids.txt")));
-        known.retainAll(all.stream().map(problem -> problem.id().label()).toList());
-
-        assertThat(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), all)
-                        .forRelease(PREVIOUS)
-                        .problems())
-                .hasSameSizeAs(all)
-                .map(problem -> problem.id().label())
-                .hasSameElementsAs(known);
     }
 
     /** After an upgrade of the package, the new commands query the old agent. */

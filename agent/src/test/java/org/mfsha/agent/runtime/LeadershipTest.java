@@ -192,7 +192,12 @@ final class LeadershipTest {
         node.guard.log("internal terminate request");
 
         assertMasterLost();
-        assertThat(node.replica.leader().lease().recentTermination().orElseThrow())
+        assertThat(node.replica
+                        .leader()
+                        .lease()
+                        .recentTermination()
+                        .orElseThrow()
+                        .summary())
                 .contains("terminated in epoch 2");
     }
 

@@ -80,6 +80,18 @@ final class ProblemCollectorTest {
     }
 
     @Test
+    void remedyForAStandbyFollowsFromTheIdOfItsReason() {
+        assertThat(Stream.of("ports-in-use", "reason-of-a-future-release")
+                        .map(id -> node("b", "standby", true, false, Optional.of(id), 5, 0, 0))
+                        .flatMap(cold ->
+                                ProblemCollector.list(List.of(leader("a"), cold), List.of(), Optional.empty()).stream())
+                        .map(Problem::remedy))
+                .containsExactly(
+                        "find the other process with `ss -ltnp` on b",
+                        "if this persists, read `journalctl -u mfsha` on b");
+    }
+
+    @Test
     void distinguishesStaleDataPathFromWrongClusterKey() throws IOException {
         ClusterConfig cluster = cluster();
         InetAddress source = cluster.self().masterAddress();

@@ -254,7 +254,7 @@ final class PromotionTest {
     @Test
     void rollsBackIfGuardCannotAddVirtualIp() throws Exception {
         start();
-        node.guard.onNext("serve", () -> node.guard.report("error cannot add the address"));
+        node.guard.onNext("serve", () -> node.guard.report("error serve-failed cannot add the address"));
 
         startServing();
 

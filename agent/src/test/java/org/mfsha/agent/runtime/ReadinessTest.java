@@ -74,7 +74,7 @@ final class ReadinessTest {
     }
 
     private List<ProblemId> reported() {
-        return monitor.results(Optional.of(sync), List.of(), Optional.empty()).problems().stream()
+        return monitor.results(Optional.of(sync), List.of()).problems().stream()
                 .map(Problem::id)
                 .toList();
     }
@@ -171,9 +171,7 @@ final class ReadinessTest {
 
         assertThat(reported())
                 .containsExactly(ProblemId.DISK_FAILED, ProblemId.MASTER_BUSY, ProblemId.NODE_UNREACHABLE);
-        assertThat(monitor.results(Optional.of(sync), List.of(), Optional.empty())
-                        .health()
-                        .flags())
+        assertThat(monitor.results(Optional.of(sync), List.of()).health().flags())
                 .isEmpty();
     }
 

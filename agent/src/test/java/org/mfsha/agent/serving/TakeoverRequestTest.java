@@ -141,6 +141,7 @@ final class TakeoverRequestTest {
         "a, LEASE_LOST, true, cold-start, the last changes may be LOST",
         "b, LEASE_LOST, false, lease-lost, the last changes may be LOST",
         "b, FORCED, true, forced, the last changes may be LOST",
+        "a, FIRST_START, false, first-start, first leader",
         "a, LEASE_LOST, false, lease-lost, completeness is unknown"
     })
     void historyStatesWhetherUnlistedChangesMayBeLost(

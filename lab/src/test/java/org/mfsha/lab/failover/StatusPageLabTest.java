@@ -37,6 +37,7 @@ class StatusPageLabTest extends SharedClusterTests {
 
     @BeforeAll
     void openBrowser() throws Exception {
+        cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT); // Otherwise the page warns about the first chunks.
         workload = new ClientWorkload(cluster);
         browser = Browser.start(cluster.lab().host("client1").namespace(), directory);
     }

@@ -116,7 +116,7 @@ class GuardAddressIT extends GuardFixture {
             assertThat(guard.nextEvent()).isEqualTo("address-missing");
             guard.expireLease();
             guard.sendLease("resume", LONG_LEASE_MILLIS);
-            assertThat(guard.nextEvent()).startsWith("error cannot add the address");
+            assertThat(guard.nextEvent()).startsWith("error serve-failed cannot add the address");
 
             network.ip(network.server(), "addr", "add", NODE_ADDRESS + "/24", "dev", "e0");
             assertThat(guard.isQuietFor(300))
@@ -169,7 +169,7 @@ class GuardAddressIT extends GuardFixture {
 
             network.ip(network.server(), "addr", "del", Network.VIRTUAL_IP + "/24", "dev", "e0");
             guard.sendLease("resume", LONG_LEASE_MILLIS);
-            assertThat(guard.nextEvent()).startsWith("error cannot add the address");
+            assertThat(guard.nextEvent()).startsWith("error serve-failed cannot add the address");
             assertThat(hasVirtualIp()).isFalse();
             guard.awaitChildStopped();
         }

@@ -77,7 +77,7 @@ public record DoctorReport(
     private static boolean repeats(Problem ofAgent, Problem own) {
         return switch (ofAgent.id()) {
             case CHECK_FAILED, CONFIG_ERROR, CONFIG_PROBLEM, CONFIG_NOT_APPLIED ->
-                ofAgent.summary().startsWith(own.summary());
+                ofAgent.summary().equals(own.summary());
             default -> ofAgent.id() == own.id();
         };
     }

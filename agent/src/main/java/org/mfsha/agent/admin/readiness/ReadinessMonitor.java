@@ -177,12 +177,8 @@ public final class ReadinessMonitor implements AutoCloseable {
      */
     public record Results(HealthReport health, List<Problem> problems, List<String> silentEndpoints) {}
 
-    /**
-     * Returns the latest results. Does not block.
-     *
-     * @param termination present if this node's mfsmaster has terminated recently
-     */
-    public Results results(Optional<ConfigSync> sync, List<String> hardwareAddresses, Optional<Problem> termination) {
+    /** Returns the latest results. Does not block. */
+    public Results results(Optional<ConfigSync> sync, List<String> hardwareAddresses) {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Problem> found =
@@ -207,7 +203,6 @@ public final class ReadinessMonitor implements AutoCloseable {
         reference
                 .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
                 .ifPresent(found::add);
-        termination.map(problem -> problem.detectedOn(self())).ifPresent(found::add);
         found.addAll(shared.reportedAt(self(), BootClock.nanos()));
         if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
             for (Node peer : config().cluster().peers()) {

@@ -2,7 +2,6 @@ package org.mfsha.agent.cluster.status;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The state of the cluster as seen by one node at one point in time.
@@ -41,25 +40,6 @@ public record Status(
         Optional<RecoveryStatus> recovery,
         Optional<Redundancy> redundancy,
         Optional<FileSystemStatus> fileSystem) {
-    /** The problems that release 0.4.0 does not know. */
-    private static final Set<ProblemId> ADDED_AFTER_0_4 = Set.of(
-            ProblemId.NO_SPARE_VOTE,
-            ProblemId.REPORT_MISSING,
-            ProblemId.CHUNKS_REVERTED,
-            ProblemId.REPLIES_LOST,
-            ProblemId.MOUNTS_REFUSED,
-            ProblemId.ALL_MOUNTS_REFUSED,
-            ProblemId.INTERPOSER_UNVERIFIED,
-            ProblemId.CHUNK_REPAIR_DISABLED,
-            ProblemId.CONFIG_ERROR,
-            ProblemId.START_BLOCKED,
-            ProblemId.LOG_BLOCKED,
-            ProblemId.CONFIG_PROBLEM,
-            ProblemId.ACCOUNT_UNRESOLVED,
-            ProblemId.PLACEHOLDERS_MISSING,
-            ProblemId.PLACEHOLDERS_INTERFERE,
-            ProblemId.TASK_FAILED);
-
     public Status {
         nodes = List.copyOf(nodes);
         problems = List.copyOf(problems);
@@ -79,22 +59,6 @@ public record Status(
 
     Status withRedundancy(Redundancy answer, List<Problem> listed) {
         return with(lastTakeover, listed, Optional.of(answer));
-    }
-
-    /**
-     * Returns a copy that the commands of the given release can parse. After a downgrade, those of 0.4.0 query this
-     * agent until it is restarted, and reject unknown IDs. Such a problem is listed as {@code agent-outdated}.
-     */
-    public Status forRelease(String release) {
-        List<Problem> known = problems.stream()
-                .map(problem -> ADDED_AFTER_0_4.contains(problem.id())
-                        ? ProblemId.AGENT_OUTDATED.problem(
-                                problem.subject(),
-                                "[" + problem.id().label() + "] " + problem.summary(),
-                                problem.remedy())
-                        : problem)
-                .toList();
-        return release.matches("0\\.4\\.[0-9]+") ? with(lastTakeover, known, redundancy) : this;
     }
 
     private Status with(Optional<TakeoverRecord> takeover, List<Problem> listed, Optional<Redundancy> answer) {

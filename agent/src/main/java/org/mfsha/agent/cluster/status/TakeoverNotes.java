@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.mfsha.core.history.EpochRecord.Reason;
 
 /**
  * The explanations that {@code mfsha history} and the status page give for a takeover. Immutable.
@@ -76,7 +77,12 @@ public record TakeoverNotes(
             return (takeover.reason().equals(TakeoverRecord.COLD_START) ? "at least " : "") + count
                     + " changes were LOST";
         }
-        return takeover.mayHaveUnknownLoss() ? "the last changes may be LOST" : "completeness is unknown";
+        if (takeover.mayHaveUnknownLoss()) {
+            return "the last changes may be LOST";
+        }
+        return takeover.reason().equals(RecordJson.label(Reason.FIRST_START))
+                ? "this is the cluster's first leader"
+                : "completeness is unknown";
     }
 
     private static List<String> warningsOf(TakeoverRecord takeover) {
