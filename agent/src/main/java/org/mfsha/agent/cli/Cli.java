@@ -117,7 +117,7 @@ public final class Cli {
 
     private static List<Entry> entries(Daemon daemon) {
         return List.of(
-                new Entry("Setup", new InitCommand(), "set up the first node of a cluster"),
+                new Entry("Setup", new InitCommand(), "set up a new cluster"),
                 new Entry("Setup", new InviteCommand(), "print a token with which another host joins"),
                 new Entry("Setup", new JoinCommand(), "set up a node from a join token"),
                 new Entry("Setup", new RunCommand(daemon), "run the agent"),
@@ -148,7 +148,7 @@ public final class Cli {
     }
 
     private static List<Object> commands(Daemon daemon) {
-        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon)))
+        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon), new SetupSessionCommand()))
                 .toList();
     }
 

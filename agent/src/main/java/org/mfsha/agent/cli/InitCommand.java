@@ -6,34 +6,55 @@ import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.net.Inet4Address;
 import java.nio.charset.Charset;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.mfsha.agent.cli.setup.ClusterInit;
+import org.mfsha.agent.cli.setup.ClusterSetup;
 import org.mfsha.agent.cli.setup.HostNetwork;
+import org.mfsha.agent.cli.setup.HostSetup;
 import org.mfsha.agent.cli.setup.InitOptions;
 import org.mfsha.agent.cli.setup.MetadataImport;
-import org.mfsha.agent.cli.setup.NewNode;
 import org.mfsha.agent.cli.setup.SetupException;
 import org.mfsha.agent.cli.setup.SetupReport;
 import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.moosefs.files.Printable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 @Command(
         name = "init",
-        description = "Set up this host as the first node of a new cluster. If an mfsmaster is already running, "
-                + "run this command on its host. Writes the configuration file and the cluster key, and "
-                + "prints the next steps. It does not start any service or overwrite existing settings. "
-                + "Prompts for values that are not given as options.")
+        description = "Set up a new cluster. If an mfsmaster is already running, run this command on its host; it "
+                + "keeps serving until `mfsha adopt`. The command checks all hosts over ssh, shows the changes, and "
+                + "asks once. It then configures the nodes and their chunkservers, and starts the agents. If it "
+                + "fails or is interrupted, run it again; `mfsha leave` undoes it. Without HOST, it sets up only "
+                + "this host, starts no agent, and prompts for values that are not given as options.")
 final class InitCommand extends BaseCommand {
+    private static final String DRY_RUN = "This was a dry run, so no host was changed.";
+
     @Mixin
     private SetupOptions setupOptions;
+
+    @Parameters(
+            paramLabel = "HOST",
+            description = "another host that can run mfsmaster, as NAME or NAME@ADDRESS; it and the witnesses are "
+                    + "set up over ssh, as root")
+    private List<String> hosts = List.of();
+
+    @Option(names = "--dry-run", description = "only check the hosts and show the changes")
+    private boolean dryRun;
+
+    @Option(
+            names = "--address",
+            paramLabel = "ADDRESS",
+            description = "this host's own address, which is added if the running mfsmaster's address is its only "
+                    + "one (default: its other address in that subnet, or the one that its name resolves to)")
+    private Optional<String> address = Optional.empty();
 
     @Option(
             names = {"-y", "--yes"},
@@ -54,7 +75,7 @@ final class InitCommand extends BaseCommand {
             names = "--candidate",
             split = ",",
             paramLabel = "NAME[@ADDRESS]",
-            description = "another host that can run mfsmaster; may be repeated")
+            description = "instead of HOST: a candidate that you will set up with `mfsha join`; may be repeated")
     private List<String> candidates = List.of();
 
     @Option(
@@ -72,30 +93,76 @@ final class InitCommand extends BaseCommand {
     private boolean importOnly;
 
     @Override
-    public Integer call() throws CommandException {
+    public Integer call() throws CommandException, InterruptedException {
+        if (!hosts.isEmpty() && !candidates.isEmpty()) {
+            throw usageError("name the other candidates either as HOST or with --candidate");
+        }
+        if (importOnly && (dryRun || !hosts.isEmpty())) {
+            throw usageError("--import cannot be combined with HOST or --dry-run");
+        }
         PrintWriter out = out();
         try {
             if (importOnly) {
                 permitImport(new ConfigReader().read(setupOptions.configFile()), out);
-                return ExitStatus.OK;
+            } else if (hosts.isEmpty()) {
+                setUpThisHost();
+            } else {
+                setUpCluster();
             }
-            NewNode.requireUnconfigured(setupOptions.configFile());
-            HostNetwork network = HostNetwork.ofThisHost();
-            InitOptions options = new InitOptions(name, candidates, witnesses, virtualIp, setupOptions.extraSettings());
-            NewNode node = NewNode.write(
-                    setupOptions.configFile(),
-                    ClusterInit.settings(network, yes ? options : promptForMissing(options, network, out)),
-                    file -> KeyFile.read(file).getFirst(),
-                    file -> KeyFile.create(file, new SecureRandom()));
-            MetadataImport.permit(node.config());
-            out.print(SetupReport.forFirstNode(node, setupOptions.configFile()));
-            out.flush();
             return ExitStatus.OK;
         } catch (ConfigException | KeyException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
         } catch (SetupException | IOException e) {
             throw new CommandException(ExitStatus.FAILED, e);
         }
+    }
+
+    private void setUpThisHost()
+            throws SetupException, ConfigException, KeyException, IOException, InterruptedException {
+        HostNetwork network = HostNetwork.ofThisHost();
+        InitOptions given = options(candidates);
+        HostSetup setup = HostSetup.ofFirstNode(
+                setupOptions.configFile(), ClusterInit.settings(network, yes ? given : promptForMissing(given, network)));
+        print(dryRun ? SetupReport.plan(setup) + "\n" + DRY_RUN : SetupReport.forFirstNode(setup, setup.prepare()));
+    }
+
+    private void setUpCluster()
+            throws SetupException, ConfigException, KeyException, IOException, InterruptedException {
+        List<String> others = hosts.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+        List<String> all = Stream.concat(others.stream(), witnesses.stream()).toList();
+        if (ClusterSetup.isComplete(setupOptions.configFile(), all)) {
+            print("The cluster is already set up, so no host was changed. See `mfsha status`.");
+            return;
+        }
+        HostSetup local = HostSetup.ofFirstNode(
+                setupOptions.configFile(), ClusterInit.settings(HostNetwork.ofThisHost(), options(others)));
+        try (var setup = new ClusterSetup(local, all, this::print)) {
+            boolean hasChanges = setup.check();
+            if (dryRun) {
+                print(DRY_RUN);
+            } else if (yes || !hasChanges || isConfirmed()) {
+                setup.apply();
+            } else {
+                throw new SetupException("cancelled; no host was changed. Answer yes, or add --yes");
+            }
+        }
+    }
+
+    private InitOptions options(List<String> others) throws ConfigException {
+        return new InitOptions(name, others, witnesses, virtualIp, address, setupOptions.extraSettings());
+    }
+
+    private boolean isConfirmed() throws IOException {
+        return prompt().readValue("Continue? (yes/no)", Optional.of("no")).orElseThrow().matches("(?i)y|yes");
+    }
+
+    private Prompt prompt() {
+        return new Prompt(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out());
+    }
+
+    private void print(String text) {
+        out().println(Printable.lines(text));
+        out().flush();
     }
 
     private void permitImport(Config config, PrintWriter out) throws IOException, CommandException {
@@ -110,9 +177,8 @@ final class InitCommand extends BaseCommand {
         out.flush();
     }
 
-    private static InitOptions promptForMissing(InitOptions given, HostNetwork network, PrintWriter out)
-            throws IOException {
-        var prompt = new Prompt(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out);
+    private InitOptions promptForMissing(InitOptions given, HostNetwork network) throws IOException {
+        Prompt prompt = prompt();
         Optional<String> virtualIp = given.virtualIp().isPresent()
                 ? given.virtualIp()
                 : prompt.readValue(
@@ -125,6 +191,6 @@ final class InitCommand extends BaseCommand {
                 ? prompt.readList("Witness, a host that only votes, such as a chunkserver "
                         + "(needed with fewer than three candidates)")
                 : given.witnesses();
-        return new InitOptions(given.name(), candidates, witnesses, virtualIp, given.extraSettings());
+        return new InitOptions(given.name(), candidates, witnesses, virtualIp, given.address(), given.extraSettings());
     }
 }

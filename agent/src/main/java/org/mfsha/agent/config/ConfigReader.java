@@ -35,6 +35,11 @@ public final class ConfigReader {
         this.host = host;
     }
 
+    /** Returns a reader that validates against the local host as if the given files had already been created. */
+    public static ConfigReader assuming(Set<Path> newFiles) {
+        return new ConfigReader(new PlannedHost(new LocalHost(), newFiles));
+    }
+
     /**
      * Reads and validates the complete configuration of the agent.
      *

@@ -22,6 +22,22 @@ public interface Host {
      * @param prefixLength the prefix length of its subnet, 0 to 32
      */
     record AssignedAddress(String interfaceName, Inet4Address address, int prefixLength) {
+        /** Parses the result of {@link #text}. */
+        public static AssignedAddress parse(String text) {
+            String[] fields = text.split("/| dev ", 3);
+            return new AssignedAddress(fields[2], Inet4Address.ofLiteral(fields[0]), Integer.parseInt(fields[1]));
+        }
+
+        /** Returns the address with its prefix length, such as {@code 10.77.0.11/24}. */
+        public String cidr() {
+            return address.getHostAddress() + "/" + prefixLength;
+        }
+
+        /** Returns the form that {@code ip address} accepts, such as {@code 10.77.0.11/24 dev eth0}. */
+        public String text() {
+            return cidr() + " dev " + interfaceName;
+        }
+
         /** Returns whether the given address is in the same subnet. */
         public boolean subnetContains(Inet4Address other) {
             return ConfigChecks.sameNetwork(address, other, prefixLength);

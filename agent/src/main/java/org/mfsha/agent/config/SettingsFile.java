@@ -98,10 +98,15 @@ public enum SettingsFile {
      * @param masterCfg this node's mfsmaster.cfg, which may override the default path
      */
     public Path path(Path masterCfg) throws IOException {
+        return this == MASTER ? masterCfg : path(masterCfg, MasterConfigFile.read(masterCfg));
+    }
+
+    /** Returns the path that this file has if mfsmaster.cfg has the given content. */
+    public Path path(Path masterCfg, MasterConfigFile content) throws IOException {
         if (this == MASTER) {
             return masterCfg;
         }
-        Optional<String> configured = MasterConfigFile.read(masterCfg).value(key);
+        Optional<String> configured = content.value(key);
         try {
             // By default mfsmaster looks in its compiled-in configuration directory, and then in the parent directory
             // (exports.c, exports_reload).

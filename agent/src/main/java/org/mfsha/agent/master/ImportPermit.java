@@ -38,11 +38,16 @@ public record ImportPermit(Path dataPath, Path installation) {
         DurableFile.write(permit(), List.of("This node may import the metadata in " + installation + " once."));
     }
 
-    /** Revokes the permit, and marks the metadata as outdated if there is any. */
-    public void revoke() throws IOException {
+    /** Undoes {@link #grant}. */
+    public void withdraw() throws IOException {
         if (Files.deleteIfExists(permit())) {
             DurableFile.fsyncParent(permit());
         }
+    }
+
+    /** Revokes the permit, and marks the metadata as outdated if there is any. */
+    public void revoke() throws IOException {
+        withdraw();
         if (!isOutdated() && !InstallationFiles.masterFiles(installation).isEmpty()) {
             new OutdatedInstallation(installation).mark();
         }

@@ -119,6 +119,11 @@ final class AgentReplicaInputs implements ReplicaInputs {
     }
 
     @Override
+    public boolean awaitsUnmanagedMaster() {
+        return unmanagedMaster.isAwaited();
+    }
+
+    @Override
     public boolean hasImportPermit() {
         return unmanagedMaster.hasImportPermit();
     }

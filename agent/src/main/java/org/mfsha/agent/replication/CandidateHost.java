@@ -35,7 +35,7 @@ public record CandidateHost(
         Path dataPath = config.local().dataPath();
         var unmanagedMaster = new UnmanagedMaster(config);
         var launcher = new MasterLauncher(
-                config, dataPath.resolve("run"), unmanagedMaster::isRunning, MasterLauncher.Kernel.ofThisHost());
+                config, dataPath.resolve("run"), unmanagedMaster::ownsVirtualIp, MasterLauncher.Kernel.ofThisHost());
         var store = new ReplicaDirStore(dataPath, launcher.ownership());
         unmanagedMaster.detect(store, newMember);
         launcher.awaitOrphanExit();

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.PeerTable;
@@ -207,8 +208,10 @@ public final class Takeover {
                 throw new IOException("the adoption is no longer approved for this node: " + blocker.get());
             }
             moveLocalPeers();
-            return new Adoption(unmanaged, stream, host.virtualIp(), host.connections())
-                    .run(standby, request.epoch(), () -> lease.leaseUntilNanos(request.epoch()), request.phases());
+            var adoption = new Adoption(unmanaged, stream, host.virtualIp(), host.connections());
+            LongSupplier leaseUntil = () -> lease.leaseUntilNanos(request.epoch());
+            return host.unmanagedMaster()
+                    .replace(unmanaged, () -> adoption.run(standby, request.epoch(), leaseUntil, request.phases()));
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.ERROR, "could not adopt the unmanaged mfsmaster", e);
             String reason = Failures.message(e);

@@ -41,6 +41,8 @@ import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.master.ImportPermit;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
@@ -170,7 +172,7 @@ public final class Agent implements AutoCloseable {
                 cluster.events(),
                 candidate
                         .map(local -> (ElectionStateMachine) new UnmanagedMasterVeto(
-                                voter, local.unmanagedMaster()::isRunning, local.replica()::isImportingInstallation))
+                                voter, local.unmanagedMaster()::ownsVirtualIp, local.replica()::isImportingInstallation))
                         .orElse(voter),
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(
@@ -210,6 +212,7 @@ public final class Agent implements AutoCloseable {
         InstanceLock lock = InstanceLock.acquire(config.local().dataPath());
         try {
             var keys = new KeyRing(KeyFile.read(config.local().keyFile()));
+            PendingAdoption.of(config).keepAddresses(ImportPermit.of(config));
             var agent = new Agent(config, keys, lock);
             agent.run();
             return agent;

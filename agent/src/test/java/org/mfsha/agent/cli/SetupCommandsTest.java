@@ -69,9 +69,13 @@ final class SetupCommandsTest {
         Path second = directory.resolve("second.cfg");
         assertThat(join(second)).as(err.toString()).isZero();
         assertThat(out.toString())
-                .contains("This host is node w1@127.0.0.1", "Wrote " + second, "Next steps: run `mfsha doctor`");
+                .contains("This host is node w1@127.0.0.1", "write " + second, "Next steps: run `mfsha doctor`");
         assertThat(directory.resolve("second.key")).hasSameTextualContentAs(directory.resolve("first.key"));
 
+        assertThat(join(second)).as(err.toString()).isZero();
+        assertThat(out.toString()).contains("Changes on w1: none");
+
+        Files.createFile(directory.resolve("second/voter-state"));
         assertThat(join(second)).isEqualTo(ExitStatus.FAILED);
         assertThat(err.toString()).contains(second + " already exists and will not be overwritten");
     }

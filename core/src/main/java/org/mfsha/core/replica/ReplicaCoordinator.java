@@ -184,6 +184,12 @@ public final class ReplicaCoordinator {
             awaitedLeader = leader;
             awaitedSince = now;
         }
+        if (leader.isEmpty() && inputs.awaitsUnmanagedMaster()) {
+            return data instanceof LocalData.Standby
+                    ? new Step.Discard("the unmanaged mfsmaster has stopped", true)
+                    : new Step.Wait("the mfsmaster that is to be adopted is not running: start it, or run"
+                            + " `mfsha init --import` on that host to let mfsha serve its metadata");
+        }
         return switch (data) {
             case LocalData.None _ -> buildFromOtherSource(leader, Optional.empty(), inputs);
             case LocalData.Files files when leader.isPresent() -> buildForLeader(leader.get(), files, inputs, now);

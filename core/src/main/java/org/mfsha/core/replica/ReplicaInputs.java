@@ -52,4 +52,7 @@ public interface ReplicaInputs {
      * node ranks first.
      */
     boolean mayCreateMetadata();
+
+    /** Returns whether the operator intends to adopt an mfsmaster on this host that is not running at the moment. */
+    boolean awaitsUnmanagedMaster();
 }

@@ -51,6 +51,7 @@ final class ReplicaCoordinatorTest {
         FROM_UNMANAGED_MASTER,
         HAS_UNFOLLOWED_UNMANAGED_MASTER,
         MAY_IMPORT_METADATA,
+        AWAITS_UNMANAGED_MASTER,
         NO_IMPORT_PERMIT,
         HAS_INSTALLATION,
         MAY_CREATE_METADATA
@@ -95,6 +96,11 @@ final class ReplicaCoordinatorTest {
         @Override
         public boolean mayImportMetadata() {
             return facts.contains(Fact.MAY_IMPORT_METADATA);
+        }
+
+        @Override
+        public boolean awaitsUnmanagedMaster() {
+            return facts.contains(Fact.AWAITS_UNMANAGED_MASTER);
         }
 
         @Override
@@ -350,6 +356,17 @@ final class ReplicaCoordinatorTest {
 
         assertThat(next(standby(0, 90, false), NO_LEADER, inputs)).isEqualTo(new Replicate());
         assertThat(next(standby(0, 90, true), NO_LEADER, inputs)).isEqualTo(new NoChange());
+    }
+
+    @Test
+    void keepsNoStandbyWhileMasterThatAwaitsAdoptionIsStopped() {
+        for (Fact other : List.of(Fact.HAS_INSTALLATION, Fact.MAY_CREATE_METADATA)) {
+            ReplicaInputs inputs = given(Fact.MAY_IMPORT_METADATA, Fact.AWAITS_UNMANAGED_MASTER, other);
+
+            assertThat(next(standby(0, 90, true), NO_LEADER, inputs)).isInstanceOf(Discard.class);
+            assertThat(next(files(Lineage.EMPTY), NO_LEADER, inputs)).isInstanceOf(Step.Wait.class);
+            assertThat(next(new LocalData.None(), NO_LEADER, inputs)).isInstanceOf(Step.Wait.class);
+        }
     }
 
     @Test

@@ -510,6 +510,11 @@ final class SimStandbyController implements ReplicaInputs {
     }
 
     @Override
+    public boolean awaitsUnmanagedMaster() {
+        return false;
+    }
+
+    @Override
     public boolean hasImportPermit() {
         return true;
     }

@@ -41,16 +41,32 @@ public final class InterfaceAddresses {
                 && Files.readString(forAll).startsWith("0")) {
             throw new IOException(setting + " is 0");
         }
-        byte[] header = {AF_INET, (byte) prefixLength, 0, 0, 0, 0, 0, 0};
-        ByteBuffer.wrap(header)
-                .order(ByteOrder.nativeOrder())
-                .putInt(4, find(interfaceName).orElseThrow().getIndex());
+        byte[] header = header(interfaceName, prefixLength);
         byte[] local = Netlink.attribute(IFA_LOCAL, address.getAddress());
         byte[] delete = Netlink.message(DELETE_ADDRESS, Netlink.REQUEST, header, local);
         byte[] add = Netlink.message(NEW_ADDRESS, CREATE_WITH_ACK, header, local);
+        execute(ByteBuffer.allocate(2 * add.length).put(delete).put(add));
+    }
+
+    /** Adds an address to an interface, until the next boot. */
+    public static void add(String interfaceName, Inet4Address address, int prefixLength) throws IOException {
+        byte[] local = Netlink.attribute(IFA_LOCAL, address.getAddress());
+        byte[] add = Netlink.message(NEW_ADDRESS, CREATE_WITH_ACK, header(interfaceName, prefixLength), local);
+        execute(ByteBuffer.allocate(add.length).put(add));
+    }
+
+    private static byte[] header(String interfaceName, int prefixLength) throws IOException {
+        int index = find(interfaceName)
+                .orElseThrow(() -> new IOException("the interface " + interfaceName + " does not exist"))
+                .getIndex();
+        byte[] header = {AF_INET, (byte) prefixLength, 0, 0, 0, 0, 0, 0};
+        ByteBuffer.wrap(header).order(ByteOrder.nativeOrder()).putInt(4, index);
+        return header;
+    }
+
+    private static void execute(ByteBuffer messages) throws IOException {
         try (Netlink netlink = Netlink.open(Netlink.ROUTE)) {
-            int errno = Netlink.errno(netlink.query(
-                    ByteBuffer.allocate(2 * add.length).put(delete).put(add)));
+            int errno = Netlink.errno(netlink.query(messages));
             if (errno != 0) {
                 throw LinuxException.of("netlink", errno);
             }

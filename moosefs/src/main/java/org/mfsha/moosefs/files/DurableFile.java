@@ -142,8 +142,13 @@ public final class DurableFile {
             replace(file, OWNER_ONLY, content);
             return;
         }
-        Path temporary = unusedTemporary(file);
         copyWithAttributes(file, sibling(file, ".old"));
+        replaceContent(file, content);
+    }
+
+    /** Replaces an existing file like {@link #replace}, but preserves its owner, mode and ACL. */
+    public static void replaceContent(Path file, Content content) throws IOException {
+        Path temporary = unusedTemporary(file);
         copyWithAttributes(file, temporary);
         try (FileChannel out = openForWriting(temporary)) {
             fill(out.truncate(0), content);

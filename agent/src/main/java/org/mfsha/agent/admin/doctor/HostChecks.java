@@ -29,6 +29,7 @@ import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.MasterProgram;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeKind;
 import org.mfsha.linux.net.Listeners;
@@ -72,6 +73,25 @@ public final class HostChecks {
         var hostChecks = new HostChecks(config, agentState, NameResolver.ofThisHost());
         hostChecks.collect();
         return List.copyOf(hostChecks.checks);
+    }
+
+    /** Collects the checks that need none of the files that the setup of a node writes. */
+    public static List<Check> beforeSetup(Config config) {
+        var host = new HostChecks(config, AgentState.NEVER_STARTED, NameResolver.ofThisHost());
+        host.tryCheck("ports", host::ports);
+        if (config.cluster().self().kind().hasReplica()) {
+            host.checks.add(KernelCheck.ofThisHost());
+            host.checkMasterPorts();
+            host.tryCheck("disk", host::disk);
+        }
+        return List.copyOf(host.checks);
+    }
+
+    /** Collects the checks for a new node. Leaves out the one that repeats {@link BootEdit}. */
+    public static List<Check> afterSetup(Config config) {
+        return of(config, AgentState.NEVER_STARTED).stream()
+                .filter(check -> !(check instanceof BootAddressCheck && PendingAdoption.of(config).exists()))
+                .toList();
     }
 
     private void collect() {

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.cluster.Cluster;
@@ -21,6 +22,7 @@ import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
 import org.mfsha.agent.replication.upkeep.OutdatedFilesMonitor;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.replica.Eligibility.Condition;
@@ -34,7 +36,8 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
     /** The error message on a host that has no mfsmaster to adopt. */
     public static final String NO_UNMANAGED_MASTER =
             "no unmanaged mfsmaster is running on this host: run this command on the host of the "
-                    + "existing master. If that master has been stopped, its files are adopted automatically";
+                    + "existing master. If that master was stopped before `mfsha init`, "
+                    + "its files are adopted automatically";
 
     /** Covers an election with all nodes reachable, and the adoption itself. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -84,7 +87,10 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
                     "could not adopt mfsmaster: " + problem.get().message());
         }
         boolean running = master.isRunning();
-        String result = cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force());
+        String result = cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force(), caller);
+        if (running) {
+            caller.progress("Taking the old metadata out of use");
+        }
         return running ? result + "\n" + backupNotice() : result;
     }
 
@@ -125,19 +131,21 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         }
     }
 
-    private String adoptByElection(boolean force) throws OperationException, InterruptedException {
+    private String adoptByElection(boolean force, Caller caller) throws OperationException, InterruptedException {
         View before = core.view();
         if (CoreClient.isServing(before)) {
             return "this node is already the leader in epoch " + before.leaderEpoch();
         }
-        if (!master.isRunning()) {
+        if (!master.ownsVirtualIp()) {
             throw new OperationException(NO_UNMANAGED_MASTER);
         }
         requireEveryNode();
         requireReady();
         if (!force) {
+            requireEditedBootConfiguration();
             requireNoStrandedPeers();
         }
+        caller.progress("Replacing the unmanaged mfsmaster");
         try {
             SwitchoverOperation.awaitStartTime();
             master.setAdoptionAllowed(true);
@@ -194,6 +202,20 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
             if (blocker.reason() != Reason.AWAITING_ADOPTION) {
                 throw new OperationException("this node is not ready to take over yet: " + blocker.message());
             }
+        }
+    }
+
+    /** After the adoption, a reboot with the old boot configuration would give two hosts the virtual IP. */
+    private void requireEditedBootConfiguration() throws OperationException {
+        try {
+            Optional<String> edit = BootEdit.required(currentConfig.get());
+            if (edit.isPresent()) {
+                throw new OperationException("could not adopt mfsmaster: this host would have the wrong address after"
+                        + " a reboot.\n" + edit.get() + "\nThen run this command again. --force skips this check");
+            }
+        } catch (IOException e) {
+            throw new OperationException("could not adopt mfsmaster: reading the network configuration failed ("
+                    + Failures.message(e) + "); --force skips this check");
         }
     }
 }

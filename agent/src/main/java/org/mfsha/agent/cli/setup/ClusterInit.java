@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,7 +25,7 @@ public final class ClusterInit {
     private static final Pattern ADDRESS_WITH_PREFIX = Pattern.compile("([^/]+)(?:/(\\d{1,2}))?");
 
     private final HostNetwork hostNetwork;
-    private final List<String> problems = new ArrayList<>();
+    private final Set<String> problems = new LinkedHashSet<>();
 
     private ClusterInit(HostNetwork hostNetwork) {
         this.hostNetwork = hostNetwork;
@@ -57,7 +59,11 @@ public final class ClusterInit {
                     .split(",", -1)[0]
                     .strip();
             boolean isRouted = firstInterface.equals(VirtualIpConfig.LOOPBACK);
-            Optional<AssignedAddress> local = isRouted ? Optional.empty() : findLocalAddress(virtualIp.get());
+            Optional<AssignedAddress> local = isRouted ? Optional.empty() : findLocalAddress(virtualIp.get(), options.address(), name);
+            if (options.address().isPresent() && (isRouted || self.isPresent())) {
+                problems.add("--address cannot be combined with a routed virtual IP or with " + name
+                        + "@ADDRESS: add the address with `ip address add`");
+            }
             if (self.isEmpty()) {
                 self = (isRouted ? onlyAddressExcept(virtualIp.get(), name) : local.map(AssignedAddress::address))
                         .map(address -> name + "@" + address.getHostAddress());
@@ -127,25 +133,34 @@ public final class ClusterInit {
         return Optional.empty();
     }
 
-    private Optional<AssignedAddress> findLocalAddress(Inet4Address virtualIp) {
-        Optional<AssignedAddress> local = hostNetwork.otherAddressInSubnet(virtualIp);
+    private Optional<AssignedAddress> findLocalAddress(Inet4Address virtualIp, Optional<String> given, String name) {
+        Optional<AssignedAddress> local = given.isPresent()
+                ? hostNetwork.resolveInSubnet(given.get(), virtualIp)
+                : hostNetwork.otherAddressInSubnet(virtualIp).or(() -> hostNetwork.resolveInSubnet(name, virtualIp));
         String address = virtualIp.getHostAddress();
         if (local.isPresent()) {
             findOtherOwner(virtualIp, local.get())
                     .ifPresent(other -> problems.add("the address " + address + " is in use by another host (" + other
                             + "): if mfsmaster runs on that host, run `mfsha init` there; "
                             + "otherwise choose an unused address (--virtual-ip ADDRESS)"));
+            Inet4Address own = local.get().address();
+            if (!hostNetwork.host().hasAddress(own)) {
+                findOtherOwner(own, local.get())
+                        .ifPresent(other -> problems.add("the address " + own.getHostAddress()
+                                + " is in use by another host (" + other
+                                + "): choose an unused address for this host (--address ADDRESS)"));
+            }
             return local;
         }
         Optional<AssignedAddress> network = hostNetwork.networkOf(virtualIp);
-        if (network.isPresent()) {
+        if (network.isPresent() && given.isPresent()) {
+            problems.add("invalid --address " + given.get() + ": specify a host address in the subnet of "
+                    + network.get().cidr() + " other than the virtual IP, without a prefix length");
+        } else if (network.isPresent()) {
             problems.add(address
                     + " is this host's only address in its subnet, but the virtual IP must be able to move "
                     + "to another host. Either keep it as the virtual IP, so that nothing changes for "
-                    + "clients, and give this host an additional address, both now and in its boot "
-                    + "configuration:\n"
-                    + "    ip address add ADDRESS/" + network.get().prefixLength() + " dev "
-                    + network.get().interfaceName() + "\n"
+                    + "clients, and give this host an unused address of that subnet (--address ADDRESS), "
                     + "or choose an unused address as the virtual IP (--virtual-ip ADDRESS) and make the name "
                     + NameResolutionCheck.DEFAULT_MASTER_HOST
                     + " resolve to it.");
@@ -190,8 +205,10 @@ public final class ClusterInit {
         for (String spec : specs) {
             int at = spec.indexOf('@');
             String host = at < 0 ? spec : spec.substring(at + 1);
-            String name = at < 0 ? host.replaceFirst("\\..*", "") : spec.substring(0, at);
-            if (filter.test(name, spec)) {
+            String name = nameOf(spec);
+            if (name.equals("root") || spec.matches("[0-9]+(\\.[0-9]+){3}")) {
+                problems.add(spec + " does not name a node: specify it as NAME or NAME@ADDRESS, such as m2@10.77.0.12");
+            } else if (filter.test(name, spec)) {
                 // Address lists and IPv6 addresses are passed through, and validated when the configuration is read.
                 Optional<String> address = host.contains("+") || host.contains(":")
                         ? Optional.of(host)
@@ -210,5 +227,10 @@ public final class ClusterInit {
             }
         }
         return members;
+    }
+
+    /** Returns the name of the node that is specified as {@code NAME@ADDRESS} or by its host name. */
+    static String nameOf(String spec) {
+        return spec.replaceFirst(spec.contains("@") ? "@.*" : "\\..*", "");
     }
 }

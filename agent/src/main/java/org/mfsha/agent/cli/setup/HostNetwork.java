@@ -2,6 +2,7 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,6 +70,21 @@ public record HostNetwork(String hostName, Host host, NameResolver resolver, Add
                 .filter(assigned -> assigned.subnetContains(virtualIp)
                         && !assigned.address().equals(virtualIp))
                 .findFirst();
+    }
+
+    /** Resolves a name or an address. Returns it only if this host could have it beside the virtual IP. */
+    Optional<AssignedAddress> resolveInSubnet(String name, Inet4Address virtualIp) {
+        return networkOf(virtualIp).flatMap(network -> resolver.resolve(name)
+                .filter(address -> network.subnetContains(address) && !address.equals(virtualIp))
+                .filter(address -> isHostAddress(address, network.prefixLength()))
+                .map(address -> new AssignedAddress(network.interfaceName(), address, network.prefixLength())));
+    }
+
+    /** The first and the last address of a subnet are reserved. */
+    private static boolean isHostAddress(Inet4Address address, int prefixLength) {
+        int mask = -1 >>> prefixLength;
+        int number = ByteBuffer.wrap(address.getAddress()).getInt() & mask;
+        return number != 0 && number != mask;
     }
 
     List<AssignedAddress> addresses() {

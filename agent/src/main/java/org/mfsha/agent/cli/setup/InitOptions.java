@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param witnesses the nodes that only vote, in the same format
  * @param virtualIp the virtual IP, as an address with an optional prefix length or as a host name; defaults to the
  *     address to which {@code mfsmaster} resolves
+ * @param address this host's own address in the subnet of the virtual IP, which it need not have yet
  * @param extraSettings additional configuration settings by key
  */
 public record InitOptions(
@@ -19,6 +20,7 @@ public record InitOptions(
         List<String> candidates,
         List<String> witnesses,
         Optional<String> virtualIp,
+        Optional<String> address,
         Map<String, String> extraSettings) {
     public InitOptions {
         candidates = List.copyOf(candidates);

@@ -44,8 +44,12 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
     public static JoinToken from(Path configuration) throws ConfigException, KeyException, IOException {
         var reader = new ConfigReader();
         Config config = reader.read(configuration);
-        Path keyFile = config.local().keyFile();
-        Map<String, String> shared = new LinkedHashMap<>(reader.readExplicitSettings(configuration));
+        return of(config, reader.readExplicitSettings(configuration), KeyFile.export(config.local().keyFile()));
+    }
+
+    /** Creates a join token from the settings of a node whose configuration file need not exist yet. */
+    static JoinToken of(Config config, Map<String, String> settings, String key) throws IOException {
+        Map<String, String> shared = new LinkedHashMap<>(settings);
         boolean isRouted = config.virtualIp().filter(VirtualIpConfig::isRouted).isPresent();
         // Host-specific keys are left out. The exception is the INTERFACE of a routed virtual IP: that is the loopback
         // interface, which every host has.
@@ -61,7 +65,7 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
                 (_, text) -> MasterConfigFile.parse(text)
                         .without(name -> name.endsWith("_LISTEN_HOST"))
                         .text());
-        return new JoinToken(shared, files, KeyFile.export(keyFile));
+        return new JoinToken(shared, files, key);
     }
 
     /** Returns a copy whose membership includes the given node, for a host that is being added to the cluster. */

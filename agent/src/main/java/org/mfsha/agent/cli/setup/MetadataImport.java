@@ -4,26 +4,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.ImportPermit;
+import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.storage.VoterStateFile;
 
-/** Grants the {@link ImportPermit} for {@code mfsha init}. */
+/** Grants the {@link ImportPermit} for {@code mfsha init --import}. */
 public final class MetadataImport {
     private MetadataImport() {}
 
-    /** Permits the import on a new node. Metadata that is marked as outdated remains excluded. */
-    public static void permit(Config config) throws IOException {
-        ImportPermit.of(config).grant();
-    }
-
-    /** Permits the import even if the metadata is marked as outdated. */
+    /** Permits the import even if the metadata is marked as outdated, and ends the wait for a stopped mfsmaster. */
     public static void force(Config config) throws IOException {
         var installation = new OutdatedInstallation(config.master().dataPath());
         installation.restoreNames();
         installation.release();
-        permit(config);
+        ImportPermit.of(config).grant();
+        if (MasterProcess.find(config.master().dataPath()).isEmpty()) {
+            PendingAdoption.of(config).delete();
+        }
     }
 
     /**
@@ -40,6 +41,10 @@ public final class MetadataImport {
         }
         if (!config.cluster().self().kind().hasReplica()) {
             throw new IOException("a witness cannot import metadata: run this command on a candidate");
+        }
+        Optional<String> edit = PendingAdoption.of(config).exists() ? BootEdit.required(config) : Optional.empty();
+        if (edit.isPresent()) {
+            return edit.map(text -> "The network is not ready for a takeover. " + text);
         }
         if (!permit.isOutdated()) {
             return Optional.empty();

@@ -5,11 +5,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
+import java.util.Set;
+import java.util.TreeMap;
 import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -21,85 +24,116 @@ import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
- * Writes the configuration file and the key file of a new node, and holds the result. Either both files are written or
- * neither is, and a configuration that the operator has edited is never overwritten.
+ * Validates the configuration and the key of a new node, and writes their files. An existing configuration is never
+ * overwritten. It is accepted if it has the same settings and key, so that a setup can be repeated.
  *
- * @param config the new configuration, validated against this host
- * @param fingerprint the fingerprint of the cluster key
+ * @param config the configuration, validated against this host
+ * @param settings the settings that the configuration file sets
+ * @param key the cluster key as returned by {@link KeyFile#export}
+ * @param unwritten the text of the configuration file; empty if an earlier run has written it
  */
-public record NewNode(Config config, String fingerprint) {
+record NewNode(Config config, Map<String, String> settings, String key, Optional<String> unwritten) {
     private static final String MASTER_CFG = "MASTER_CFG";
     private static final String MASTER_DATA_PATH = "MASTER_DATA_PATH";
 
-    /** Supplies the cluster key for a new node. */
-    @FunctionalInterface
-    public interface KeySource {
-        /** Returns the cluster key, after writing it to the given file if that file is new. */
-        ClusterKey provide(Path file) throws KeyException;
-    }
-
     /**
-     * Writes the configuration file and the key file.
+     * Validates a node without changing the host.
      *
      * @param file the path of the configuration file; it may already exist as an unedited template
-     * @param settings the settings by key
-     * @param existing supplies the key if the key file already exists
-     * @param fresh creates the key file if it does not exist
-     * @throws SetupException if a configuration already exists, or the file cannot be written
+     * @param newFiles the content of the MooseFS configuration files that the caller will create
+     * @throws SetupException if this host has another configuration
      * @throws ConfigException if the configuration is invalid on this host
      */
-    public static NewNode write(Path file, Map<String, String> settings, KeySource existing, KeySource fresh)
-            throws SetupException, ConfigException, KeyException {
-        ConfigTemplate template = template(file);
-        Map<String, String> complete = new LinkedHashMap<>(settings);
-        masterDataPath(settings).ifPresent(path -> complete.putIfAbsent(MASTER_DATA_PATH, path));
-        String text = template.fillIn(complete);
+    static NewNode plan(Path file, Map<String, String> settings, String key, Map<Path, String> newFiles)
+            throws SetupException, ConfigException, KeyException, IOException {
+        if (NodeLeave.isCommitted(file)) {
+            throw new SetupException("this host is leaving a cluster: run `mfsha leave` on it to complete that");
+        }
+        var _ = KeyFile.fingerprint(key); // Rejects a damaged key before anything is written.
+        if (isConfigured(file)) {
+            return existing(file, settings, key);
+        }
+        Set<Path> created = new HashSet<>(newFiles.keySet());
         Path keyFile = ConfigReader.keyFile(settings);
+        if (!Files.exists(keyFile)) {
+            created.add(keyFile);
+        } else if (!KeyFile.export(keyFile).equals(key)) {
+            throw new KeyException(keyFile + " already exists and contains the key of another cluster;"
+                    + " move it away if it is no longer needed");
+        }
+        Map<String, String> complete = new LinkedHashMap<>(settings);
+        Optional.ofNullable(newFiles.get(masterCfg(settings)))
+                .flatMap(text -> MasterConfigFile.parse(text).value(MasterConfigFile.DATA_PATH))
+                .or(() -> masterDataPath(settings))
+                .ifPresent(path -> complete.putIfAbsent(MASTER_DATA_PATH, path));
+        String text = template(file).fillIn(complete);
+        Config config = ConfigReader.assuming(created).read(file, text);
+        requireProtected(config.local().dataPath());
+        return new NewNode(config, complete, key, Optional.of(text));
+    }
+
+    private static NewNode existing(Path file, Map<String, String> settings, String key)
+            throws SetupException, ConfigException, KeyException {
+        var reader = new ConfigReader();
+        Map<String, String> existing = reader.readExplicitSettings(file);
+        Map<String, String> expected = new TreeMap<>(settings);
+        expected.putIfAbsent("WITNESSES", "");
+        for (Map.Entry<String, String> setting : expected.entrySet()) {
+            String value = existing.getOrDefault(setting.getKey(), "");
+            if (!value.equals(setting.getValue())) {
+                throw alreadySetUp(file, "its " + setting.getKey() + " is \"" + value + "\" instead of \""
+                        + setting.getValue() + "\"");
+            }
+        }
+        Config config = reader.read(file);
+        if (!KeyFile.export(config.local().keyFile()).equals(key)) {
+            throw alreadySetUp(file, "it has the key of another cluster");
+        }
+        return new NewNode(config, existing, key, Optional.empty());
+    }
+
+    /** Returns the error for a host whose configuration cannot be used for this setup. */
+    static SetupException alreadySetUp(Path file, String reason) {
+        return new SetupException(file + " already exists and will not be overwritten: this host is already set up as"
+                + " a node, and " + reason + ". To start over, first run `mfsha leave` on it");
+    }
+
+    /** Returns whether the file exists and has any setting. */
+    static boolean isConfigured(Path file) throws SetupException {
+        return !template(file).isBlank();
+    }
+
+    /** Writes the key, and then the configuration. If that fails, a new key file is removed again. */
+    void write() throws IOException, KeyException {
+        Path keyFile = config.local().keyFile();
         boolean keyCreated = !Files.exists(keyFile);
-        ClusterKey key = (keyCreated ? fresh : existing).provide(keyFile);
-        boolean done = false;
+        if (keyCreated) {
+            KeyFile.copy(keyFile, key);
+        }
         try {
-            Config config = new ConfigReader().read(file, text);
-            requireProtected(config.local().dataPath());
             IncarnationNumber.startAfterPredecessors(config.local().dataPath());
-            writeAtomically(file, text);
-            done = true;
-            return new NewNode(config, key.fingerprint());
+            writeAtomically(config.source().file(), unwritten.orElseThrow());
         } catch (IOException e) {
-            throw new SetupException(
-                    "could not write " + file + ": " + e + "; make sure that you run this command as root", e);
-        } finally {
-            if (keyCreated && !done) {
+            if (keyCreated) {
                 delete(keyFile);
             }
+            throw e;
         }
     }
 
-    /**
-     * Verifies that this host is not configured yet. Called before the operator is prompted for any input.
-     *
-     * @throws SetupException if this host already has a configuration
-     */
-    public static void requireUnconfigured(Path file) throws SetupException {
-        var _ = template(file);
+    /** Omits the cluster key. */
+    @Override
+    public String toString() {
+        return "NewNode" + settings;
     }
 
     private static ConfigTemplate template(Path file) throws SetupException {
-        if (!Files.exists(file)) {
-            return ConfigTemplate.bundled();
-        }
         try {
-            ConfigTemplate template = ConfigTemplate.of(Files.readString(file));
-            if (template.isBlank()) {
-                return template;
-            }
+            return Files.exists(file) ? ConfigTemplate.of(Files.readString(file)) : ConfigTemplate.bundled();
         } catch (IOException e) {
             throw new SetupException(
                     "could not read " + file + ": " + e + "; make sure that you run this command as root", e);
         }
-        throw new SetupException(file + " already exists and will not be overwritten: this host is already set up as a "
-                + "node (check it with `mfsha doctor`). To start over, first move this file and the "
-                + "key file elsewhere");
     }
 
     static Path masterCfg(Map<String, String> settings) {

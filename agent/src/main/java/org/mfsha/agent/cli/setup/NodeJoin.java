@@ -3,6 +3,7 @@ package org.mfsha.agent.cli.setup;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -15,11 +16,11 @@ import java.util.stream.Stream;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
-import org.mfsha.agent.master.ConfigStore;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
+import org.mfsha.moosefs.files.DurableFile.Content;
 
 /** Derives the settings of a joining node from a join token and from this host's addresses, for {@code mfsha join}. */
 public final class NodeJoin {
@@ -47,36 +48,44 @@ public final class NodeJoin {
         return settings;
     }
 
-    /**
-     * Creates those of the token's MooseFS configuration files that this host lacks. Does nothing for a witness.
-     *
-     * @param created receives each new file, so that the caller can delete it after a failure
-     */
-    public static void createMooseFsFiles(JoinToken token, Map<String, String> settings, List<Path> created)
+    /** Returns the content of the token's MooseFS configuration files that this host lacks. A witness needs none. */
+    static Map<Path, String> missingFiles(JoinToken token, Map<String, String> settings)
             throws IOException, SetupException {
         Node self = findByName(ConfigReader.nodes(settings), settings.getOrDefault("NODE_NAME", ""));
         String masterText = token.files().get(SettingsFile.MASTER);
+        Map<Path, String> missing = new LinkedHashMap<>();
         if (!self.kind().hasReplica() || masterText == null) {
-            return;
+            return missing;
         }
         Path masterCfg = NewNode.masterCfg(settings);
-        // mfsmaster.cfg comes first, because it has the paths of the others.
+        MasterConfigFile master =
+                Files.exists(masterCfg) ? MasterConfigFile.read(masterCfg) : MasterConfigFile.parse(masterText);
+        // mfsmaster.cfg comes first, because it names the owner of the others.
         for (SettingsFile file : Stream.concat(Stream.of(SettingsFile.MASTER), Stream.of(SettingsFile.values()))
                 .distinct()
                 .toList()) {
-            Path target = file.path(masterCfg);
+            Path target = file.path(masterCfg, master);
             String text = token.files().get(file);
             if (text != null && Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
-                MasterConfigFile master = file == SettingsFile.MASTER
-                        ? MasterConfigFile.parse(masterText)
-                        : MasterConfigFile.read(masterCfg);
-                createParents(target.toAbsolutePath());
-                ConfigStore.writeForMaster(target, text, Ownership.of(MasterUser.of(master)));
-                created.add(target);
-                DurableFile.fsyncFile(target);
-                DurableFile.fsyncParent(target);
+                missing.put(target, text);
             }
         }
+        return missing;
+    }
+
+    /** Creates one of the {@link #missingFiles}, which must be created in their order. */
+    static void createFile(Path target, String text, Path masterCfg) throws IOException {
+        MasterConfigFile master =
+                target.equals(masterCfg) ? MasterConfigFile.parse(text) : MasterConfigFile.read(masterCfg);
+        Ownership ownership = Ownership.of(MasterUser.of(master));
+        createParents(target.toAbsolutePath());
+        // The fsync precedes the rename, because a repeated setup would keep a file that a power failure has emptied.
+        DurableFile.replaceUnsynced(
+                target, DurableFile.OWNER_ONLY, Content.of(text, StandardCharsets.ISO_8859_1), temporary -> {
+                    ownership.grantRead(temporary);
+                    DurableFile.fsyncFile(temporary);
+                });
+        DurableFile.fsyncParent(target);
     }
 
     /** mfsmaster's user must be able to enter the directories, regardless of the umask. */

@@ -29,6 +29,7 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.agent.storage.InstanceLock;
 import org.mfsha.agent.storage.Ownership;
@@ -36,6 +37,7 @@ import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.storage.progress.Progress;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.protocol.Action.VoterState;
+import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.DurableFile;
@@ -68,6 +70,7 @@ public final class NodeLeave {
     private final Consumer<String> output;
     private final LeavingHost host;
     private final PlainMaster plainMaster;
+    private boolean sawDissolution;
 
     /**
      * Reads the configuration, which an interrupted run may have renamed.
@@ -113,11 +116,16 @@ public final class NodeLeave {
      * with {@code --cancel} could let the other nodes take over again while another run stops the agent.
      */
     public Closeable excludeOtherRuns() throws IOException {
+        return excludeOtherRuns(data);
+    }
+
+    /** Takes the same lock for the node with this DATA_PATH. The setup holds it too while it changes the host. */
+    static Closeable excludeOtherRuns(Path data) throws IOException {
         try {
             InstanceLock lock = InstanceLock.acquire(data.resolve("leave"));
             return lock::close;
         } catch (IOException e) {
-            throw new IOException("could not lock " + data + ": run only one `mfsha leave` at a time, as root", e);
+            throw new IOException("could not lock " + data + ": run only one `mfsha leave` at a time, as root," + " and not during a setup", e);
         }
     }
 
@@ -225,6 +233,9 @@ public final class NodeLeave {
      * @param status the result of the last {@link #check}; empty if the agent is not running
      */
     public void commit(Optional<Status> status) throws IOException, InterruptedException {
+        sawDissolution = status.stream()
+                .flatMap(known -> known.nodes().stream())
+                .anyMatch(node -> node.isBlockedBy(Reason.DISSOLVED));
         if (rules.master() && status.filter(LeaveRules::isServing).isPresent()) {
             plainMaster.prepare();
             host.rememberConnections();
@@ -374,8 +385,16 @@ public final class NodeLeave {
             }
             archiveOutdatedFiles(archive);
         }
+        var undo = new SetupUndo(config, new SetupLog(archive), undoScope(archive, asMaster), output);
+        undo.revertSettings();
+        PendingAdoption pending = PendingAdoption.of(config);
+        if (pending.exists()) {
+            undo.checkBootConfiguration();
+            pending.delete();
+        }
         Files.move(renamed, Path.of(file + "." + name));
         DurableFile.fsyncParent(file);
+        undo.deleteFiles();
         output.accept("This host has left the cluster. Its data is in " + archive);
         if (superseded) {
             throw new IOException("another mfsmaster serves at the virtual IP, so the metadata in " + installation
@@ -394,6 +413,16 @@ public final class NodeLeave {
                 Files.deleteIfExists(target); // The copy of an interrupted run may be incomplete.
                 DurableFile.move(old, target);
             }
+        }
+    }
+
+    private SetupUndo.Scope undoScope(Path archive, boolean asMaster) {
+        try {
+            return SetupUndo.Scope.of(
+                    HostSetup.hasHadLeader(archive) && !PendingAdoption.of(config).exists(),
+                    asMaster || sawDissolution || new Dissolution(archive).dissolvedBy().isPresent());
+        } catch (IOException _) {
+            return SetupUndo.Scope.of(true, asMaster); // A damaged file does not prove that the cluster never served.
         }
     }
 }

@@ -1,10 +1,8 @@
 package org.mfsha.agent.cli.setup;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,8 +44,7 @@ final class RealLeavingHost implements LeavingHost {
 
     @Override
     public boolean hasSystemd() {
-        return Files.isDirectory(Path.of("/run/systemd/system"))
-                && file.toString().matches("/etc/mfs/([^/]+/)?mfsha\\.cfg");
+        return Programs.hasSystemd(file);
     }
 
     @Override
@@ -57,17 +54,7 @@ final class RealLeavingHost implements LeavingHost {
 
     @Override
     public String run(String... command) throws IOException, InterruptedException {
-        // The program gets a fixed working directory and environment. The operator's directory, PWD and PATH may be on
-        // MooseFS, where an access would hang.
-        var builder = new ProcessBuilder("/usr/bin/env")
-                .directory(new File("/"))
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.command().addAll(List.of(command));
-        builder.environment().clear();
-        builder.environment().put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-        // Debian's update-rc.d would reload systemd in spite of --no-reload.
-        builder.environment().put("SYSTEMCTL_SKIP_SYSV", "1");
-        Process process = builder.start();
+        Process process = Programs.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException(

@@ -2,10 +2,7 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.Serial;
 
-/**
- * Thrown when a node cannot be set up with the given input. No files have been written. The message gives the reason
- * and the remedy.
- */
+/** Thrown when a node cannot be set up. The message gives the reason and the remedy. */
 public final class SetupException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;

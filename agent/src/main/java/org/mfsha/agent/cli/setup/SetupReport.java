@@ -2,73 +2,147 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import org.mfsha.agent.admin.doctor.AgentState;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
-import org.mfsha.agent.admin.doctor.HostChecks;
+import org.mfsha.agent.admin.doctor.UnitsCheck;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.VirtualIpConfig;
-import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.core.NodeKind;
 
 /**
- * Formats the output of {@code mfsha init} and {@code mfsha join}: the files written, the doctor's findings, and the
- * next steps.
+ * Formats the output of {@code mfsha init} and {@code mfsha join}: the changes, the doctor's findings, and what is left
+ * to do.
  */
 public final class SetupReport {
+    static final String INCOMPLETE =
+            "\nThe setup is incomplete. Repeat this command to continue it, or run `mfsha leave` on each host to undo it";
+
     private SetupReport() {}
 
-    /** Returns the report for the first node of a cluster. */
-    public static String forFirstNode(NewNode node, Path file) {
-        Config config = node.config();
-        StringBuilder text = summary(node, file);
-        text.append("Next steps:\n  1. Join the other nodes, for example by running on this host:\n");
-        for (Node other : config.cluster().peers()) {
-            text.append("       mfsha invite | ssh root@").append(other.name()).append(" mfsha join\n");
+    /** Returns the plan for a first node that is set up alone. */
+    public static String plan(HostSetup setup) throws IOException {
+        return overview(setup) + "\n" + changes(setup.name(), setup.changes());
+    }
+
+    static String overview(HostSetup first) throws IOException {
+        Config config = first.node().config();
+        Path installation = config.master().dataPath();
+        String metadata = "none in " + installation + ", so the cluster creates an EMPTY file system";
+        if (first.awaitsAdoption()) {
+            metadata = "from the running mfsmaster, which keeps serving until you run `mfsha adopt`";
+        } else if (new OutdatedInstallation(installation).hasMetadata()) {
+            metadata = "from " + installation + "; the cluster serves it as soon as all agents run";
         }
-        text.append("  2. On every node, run `mfsha doctor`, fix all critical "
-                + "findings, then run `systemctl enable --now mfsha`.\n");
-        if (hasUnmanagedMaster(config)) {
-            text.append("     This does not affect the mfsmaster that is running on this host.\n")
-                    .append("  3. When `mfsha status` shows that this node is ready to "
-                            + "take over, run `mfsha adopt` on this host.\n");
-        } else {
-            text.append("  3. Run `mfsha status` to see whether a leader has been elected.\n");
+        String nodes = config.cluster().nodes().stream()
+                .map(node -> node + (node.kind() == NodeKind.CANDIDATE ? "" : " (" + node.kind().label() + ")"))
+                .collect(Collectors.joining(", "));
+        String metaloggers = first.node().settings().getOrDefault("METALOGGERS", "");
+        return "Cluster:    " + nodes + "\nVirtual IP: " + VirtualIpConfig.format(config.virtualIps())
+                + "\nMetadata:   " + metadata + "\n"
+                + (metaloggers.isEmpty() ? "" : "Metaloggers that may read the metadata: " + metaloggers + "\n");
+    }
+
+    static String changes(String node, List<String> changes) {
+        return "Changes on " + node + ":" + (changes.isEmpty() ? " none" : "\n  - " + String.join("\n  - ", changes));
+    }
+
+    /** Lists each finding once, under the names of the hosts that have it. */
+    static String findingsByHost(Map<Problem, List<String>> hostsByFinding) {
+        Map<List<String>, List<Problem>> groups = new LinkedHashMap<>();
+        hostsByFinding.forEach((finding, hosts) -> groups.computeIfAbsent(hosts, _ -> new ArrayList<>()).add(finding));
+        return groups.entrySet().stream()
+                .map(group -> "\nFindings on " + String.join(", ", group.getKey()) + ":\n"
+                        + text(group.getValue()).stripTrailing() + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private static String text(List<Problem> findings) {
+        return new DoctorReport(findings, List.of(), List.of(), List.of()).text();
+    }
+
+    /** Returns the last lines for a cluster whose agents are running. */
+    static String forCluster(HostSetup first, Set<Problem> findings) throws IOException {
+        List<String> steps = new ArrayList<>();
+        if (findings.stream().anyMatch(finding -> finding.severity() == Severity.CRITICAL)) {
+            steps.add("Fix the critical findings above. `mfsha doctor` repeats the checks.");
         }
-        return text.toString();
+        return (first.awaitsAdoption() ? "The cluster is ready to adopt the running mfsmaster." : "The cluster has a leader.")
+                + "\n\n" + remainingSteps(first, steps);
+    }
+
+    /** Returns the report for a first node that was set up alone. */
+    public static String forFirstNode(HostSetup setup, List<Problem> findings) throws IOException, KeyException {
+        String joins = setup.node().config().cluster().peers().stream()
+                .map(other -> "\n  mfsha invite | ssh root@" + other.name() + " mfsha join")
+                .collect(Collectors.joining());
+        List<String> steps = List.of(
+                "Join the other nodes, for example by running on this host:" + joins,
+                "On every node, " + startStep(setup),
+                "Wait until `mfsha status` shows "
+                        + (setup.awaitsAdoption() ? "that this node is ready to adopt." : "a leader."));
+        return summary(setup, findings) + remainingSteps(setup, steps);
     }
 
     /** Returns the report for a node that has joined a cluster. */
-    public static String forJoinedNode(NewNode node, Path file) {
-        return summary(node, file)
-                .append("Next steps: run `mfsha doctor`, fix all critical "
-                        + "findings, then run `systemctl enable --now mfsha`.\n")
-                .toString();
+    public static String forJoinedNode(HostSetup setup, List<Problem> findings) throws KeyException {
+        return summary(setup, findings) + "Next steps: " + startStep(setup);
     }
 
-    private static StringBuilder summary(NewNode node, Path file) {
-        Config config = node.config();
-        StringBuilder text = new StringBuilder();
-        text.append("This host is node ").append(config.cluster().self()).append(" in the cluster ");
-        text.append(config.cluster().nodes());
-        config.virtualIp()
-                .map(VirtualIpConfig::cidr)
-                .ifPresent(virtualIp -> text.append(", with virtual IP ").append(virtualIp));
-        text.append(".\nWrote ")
-                .append(file)
-                .append(" and ")
-                .append(config.local().keyFile());
-        text.append(" (key fingerprint ")
-                .append(node.fingerprint())
-                .append(", which must be the same on every node).\n\n");
-        DoctorReport report = DoctorReport.of(HostChecks.of(config, AgentState.NEVER_STARTED));
-        return text.append(report.findings().isEmpty() && report.notChecked().isEmpty() ? "" : report.text() + "\n");
+    private static String startStep(HostSetup setup) {
+        return "run `mfsha doctor`, fix all critical findings, then run `systemctl enable --now "
+                + UnitsCheck.unitOf(setup.node().config().source().file()) + "`.";
     }
 
-    private static boolean hasUnmanagedMaster(Config config) {
-        try {
-            return MasterProcess.find(config.master().dataPath()).isPresent();
-        } catch (IOException _) {
-            return false; // The doctor's findings already report this error.
+    private static String remainingSteps(HostSetup first, List<String> earlier) throws IOException {
+        Config config = first.node().config();
+        List<String> steps = new ArrayList<>(earlier);
+        if (first.awaitsAdoption()) {
+            BootEdit.required(config).ifPresent(steps::add);
+            HostNetwork network = HostNetwork.ofThisHost();
+            if (network.resolver().resolve(network.hostName()).filter(config.virtualIpAddresses()::contains).isPresent()) {
+                steps.add("Point the name " + network.hostName() + " to "
+                        + config.cluster().self().masterAddress().getHostAddress()
+                        + " in DNS or /etc/hosts, because its old address will move between the hosts."
+                        + "\nClients and chunkservers must not use that name for the master.");
+            }
+            steps.add("Run `mfsha adopt` on this host. Until then, your mfsmaster serves, also after a reboot.");
         }
+        List<String> outside = MasterPeers.outsideCluster(config);
+        if (!outside.isEmpty() || !first.awaitsAdoption()) {
+            steps.add("Set " + ReconnectionDelay.SETTING + " for the chunkservers and metaloggers "
+                    + (outside.isEmpty() ? "that are not listed above" : "on " + String.join(", ", outside))
+                    + ":\n  echo '" + ReconnectionDelay.SETTING
+                    + "' >>/etc/mfs/mfschunkserver.cfg && mfschunkserver reload"
+                    + "\nFor a metalogger, use mfsmetalogger in both places.");
+        }
+        steps.add("Make your backup job copy " + config.local().dataPath().resolve("archive") + ". "
+                + config.master().dataPath() + " will not have the current metadata.\nSee "
+                + Guide.OPERATIONS.section("Back up the metadata"));
+        steps.add("Run `mfsha doctor` on every node, and `mfsha test-failover DIRECTORY` with a directory on MooseFS.");
+        return IntStream.range(0, steps.size())
+                .mapToObj(i -> "\n  " + (i + 1) + ". " + steps.get(i).replace("\n", "\n     "))
+                .collect(Collectors.joining("", "What is left to do:", ""));
+    }
+
+    private static String summary(HostSetup setup, List<Problem> findings) throws KeyException {
+        Config config = setup.node().config();
+        return "This host is node " + config.cluster().self() + " in the cluster " + config.cluster().nodes()
+                + config.virtualIp().map(virtualIp -> ", with virtual IP " + virtualIp.cidr()).orElse("")
+                + ".\nThe key fingerprint is " + KeyFile.fingerprint(setup.node().key())
+                + ", which must be the same on every node.\n" + changes(setup.name(), setup.changes()) + "\n\n"
+                + text(findings);
     }
 }

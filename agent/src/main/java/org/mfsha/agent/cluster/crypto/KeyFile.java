@@ -36,10 +36,19 @@ public final class KeyFile {
      * @throws KeyException if the file exists (an existing key is never overwritten) or cannot be written
      */
     public static ClusterKey create(Path file, SecureRandom random) throws KeyException {
+        return copy(file, generate(random));
+    }
+
+    /** Returns a new key in the form of {@link #export}, without writing it. */
+    public static String generate(SecureRandom random) {
         byte[] bytes = new byte[ClusterKey.BYTES];
         random.nextBytes(bytes);
-        write(file, HEADER + "\n" + HexFormat.of().formatHex(bytes) + "\n");
-        return new ClusterKey(bytes);
+        return HEADER + "\n" + HexFormat.of().formatHex(bytes) + "\n";
+    }
+
+    /** Validates the result of {@link #export}, and returns the fingerprint of its key. */
+    public static String fingerprint(String exported) throws KeyException {
+        return parse("the supplied key", contentLines(exported)).getFirst().fingerprint();
     }
 
     /**
@@ -118,7 +127,7 @@ public final class KeyFile {
 
     private static void write(Path file, String lines) throws KeyException {
         try {
-            DurableFile.create(file, DurableFile.OWNER_ONLY, content(lines));
+            DurableFile.createAtomically(file, DurableFile.OWNER_ONLY, content(lines));
         } catch (FileAlreadyExistsException e) {
             String remedy = " and is not overwritten, because nodes that use the old "
                     + "key could no longer communicate with this one;"

@@ -6,14 +6,17 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
@@ -33,6 +36,7 @@ public final class UnmanagedMaster {
     private final MasterConfig config;
     private final boolean requiresApproval;
     private final ImportPermit permit;
+    private final PendingAdoption pending;
     private volatile boolean adoptable;
     private volatile boolean adoptionAllowed;
     private volatile String lastAdoptionFailure = "";
@@ -49,6 +53,7 @@ public final class UnmanagedMaster {
     public UnmanagedMaster(Config config) {
         this.config = config.master();
         this.permit = ImportPermit.of(config);
+        this.pending = PendingAdoption.of(config);
         // With an external failover manager, its promotion request counts as approval.
         this.requiresApproval = !config.cluster().isExternal();
     }
@@ -64,6 +69,8 @@ public final class UnmanagedMaster {
         adoptable = replicaDir.isPresent() ? hasEmptyLineage(store, replicaDir.get()) : newMember;
         if (!adoptable) {
             revokePermit(); // The previous agent may have exited during the first takeover.
+        } else if (!permit.isGranted()) {
+            pending.delete(); // It was copied from another host, or restored from a backup.
         }
         master().ifPresent(found -> LOG.log(
                 Level.INFO,
@@ -99,6 +106,7 @@ public final class UnmanagedMaster {
     private void revokePermit() {
         try {
             permit.revoke();
+            pending.delete();
         } catch (IOException e) {
             // While DATA_PATH exists, its replicas prevent another import. The next start of the agent tries again.
             LOG.log(Level.WARNING, "could not mark the metadata in {0} as outdated: {1}", installation(), e);
@@ -124,6 +132,46 @@ public final class UnmanagedMaster {
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not list the MooseFS data directory {0}: {1}", installation, e.getMessage());
             return true; // Otherwise the cluster could start with an empty file system.
+        }
+    }
+
+    /** Returns whether an unmanaged mfsmaster is running, or is expected to start again. */
+    public boolean ownsVirtualIp() {
+        return (adoptable && pending.exists()) || isRunning();
+    }
+
+    /** Returns whether the mfsmaster that the operator intends to adopt is not running, for example during a boot. */
+    public boolean isAwaited() {
+        return adoptable && pending.exists() && !isRunning();
+    }
+
+    /** Stops the unmanaged mfsmaster for the adoption. */
+    public interface Replacement<T> {
+        /** Returns when the process has been killed. */
+        T run() throws IOException, InterruptedException;
+    }
+
+    /**
+     * Keeps systemd from starting another mfsmaster, and then replaces the given one. If that fails and an mfsmaster
+     * still runs, the adoption is pending again.
+     */
+    public <T> T replace(MasterProcess source, Replacement<T> replacement) throws IOException, InterruptedException {
+        if (!pending.exists()) {
+            return replacement.run();
+        }
+        List<AssignedAddress> addresses = pending.addresses();
+        pending.delete();
+        if (!source.isAlive()) { // systemd may already be starting its successor.
+            pending.write(addresses);
+            throw new IOException("the unmanaged mfsmaster has stopped: start it, and try again");
+        }
+        try {
+            return replacement.run();
+        } catch (IOException | RuntimeException e) {
+            if (isRunning()) {
+                pending.write(addresses);
+            }
+            throw e;
         }
     }
 
@@ -255,9 +303,13 @@ public final class UnmanagedMaster {
 
     /** Returns why this node may not adopt the unmanaged mfsmaster yet, or empty if nothing prevents it. */
     public Optional<String> blocker() {
-        return requiresApproval && !adoptionAllowed
-                ? master().map(running -> "it replicates from the unmanaged mfsmaster (pid " + running.pid()
+        if (!requiresApproval || adoptionAllowed) {
+            return Optional.empty();
+        }
+        return master().map(running -> "it replicates from the unmanaged mfsmaster (pid " + running.pid()
                         + ") on its host and is ready to adopt it: run `mfsha adopt` on that host")
-                : Optional.empty();
+                .or(() -> adoptable && pending.exists()
+                        ? Optional.of("`mfsha adopt` has not been run yet")
+                        : Optional.empty());
     }
 }

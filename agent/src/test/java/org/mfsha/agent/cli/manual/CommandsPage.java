@@ -78,6 +78,8 @@ public final class CommandsPage {
                         "DATA_PATH/voter-state, in-sync, election-settings, session, peer-sessions, last-boot",
                         "persistent election state, including the promises that this node has made to other nodes")
                 .item("DATA_PATH/final-position", "the end of the changelog when the agent last stopped as the leader")
+                .item("/etc/mfs/mfsha.awaiting-adoption", "lets a plain mfsmaster start until `mfsha adopt`")
+                .item("DATA_PATH/setup-changes", "the changes of the setup that `mfsha leave` undoes")
                 .item("DATA_PATH/import-permit", "exists from `mfsha init` until the cluster has had a leader")
                 .item(
                         "DATA_PATH/dissolved, last-leader",

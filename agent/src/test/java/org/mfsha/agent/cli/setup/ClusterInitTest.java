@@ -7,16 +7,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how {@link ClusterInit} derives the configuration of the first node from minimal command-line options. */
 final class ClusterInitTest {
     private static InitOptions options(Optional<String> virtualIp, List<String> candidates, List<String> witnesses) {
-        return new InitOptions(Optional.empty(), candidates, witnesses, virtualIp, Map.of());
+        return new InitOptions(Optional.empty(), candidates, witnesses, virtualIp, Optional.empty(), Map.of());
     }
 
     private static InitOptions routedOptions(String... candidates) {
         return new InitOptions(
-                Optional.empty(), List.of(candidates), List.of(), Optional.of("10.78.0.1"), Map.of("INTERFACE", "lo"));
+                Optional.empty(), List.of(candidates), List.of(), Optional.of("10.78.0.1"), Optional.empty(), Map.of("INTERFACE", "lo"));
     }
 
     @Test
@@ -43,7 +45,7 @@ final class ClusterInitTest {
     @Test
     void acceptsSeveralRoutedVirtualIps() throws Exception {
         var extra = Map.of("INTERFACE", "lo, lo", "VIRTUAL_IP", "10.78.0.1/32, 10.79.0.1/32");
-        var initOptions = new InitOptions(Optional.empty(), List.of("m2"), List.of(), Optional.of("10.78.0.1"), extra);
+        var initOptions = new InitOptions(Optional.empty(), List.of("m2"), List.of(), Optional.of("10.78.0.1"), Optional.empty(), extra);
 
         assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), initOptions))
                 .containsAllEntriesOf(extra);
@@ -80,7 +82,7 @@ final class ClusterInitTest {
         var hostNetwork = FakeHostNetworks.host("m1", "10.77.0.100");
         assertThatThrownBy(() -> ClusterInit.settings(hostNetwork, options(Optional.empty(), List.of("m2"), List.of())))
                 .isInstanceOf(SetupException.class)
-                .hasMessageContaining("ip address add ADDRESS/24 dev eth0")
+                .hasMessageContaining("--address ADDRESS")
                 .hasMessageContaining("--virtual-ip");
     }
 
@@ -127,5 +129,31 @@ final class ClusterInitTest {
         assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), initOptions))
                 .containsEntry("CANDIDATES", "m1@10.77.0.11+fd00::11, m2@10.77.0.12+fd00::12")
                 .containsEntry("WITNESSES", "w1@fd00::21");
+    }
+
+    private static Map<String, String> withAddress(String hostName, Optional<String> address) throws SetupException {
+        return ClusterInit.settings(
+                FakeHostNetworks.host(hostName, "10.77.0.100"),
+                new InitOptions(Optional.empty(), List.of("m2"), List.of(), Optional.empty(), address, Map.of()));
+    }
+
+    @Test
+    void takesNewAddressFromOptionOrFromHostName() throws Exception {
+        assertThat(withAddress("w1", Optional.of("10.77.0.11")).get("CANDIDATES")).startsWith("w1@10.77.0.11,");
+        assertThat(withAddress("w1", Optional.empty()).get("CANDIDATES")).startsWith("w1@10.77.0.21,");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.77.0.100", "10.77.0.66", "10.77.0.0", "10.77.0.255", "10.78.0.11", "unknown"})
+    void rejectsUnusableNewAddress(String address) {
+        assertThatThrownBy(() -> withAddress("m1", Optional.of(address))).hasMessageContainingAll(address, "--address");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"root@m2", "10.77.0.12"})
+    void rejectsSshDestinationAsNode(String spec) {
+        var network = FakeHostNetworks.host("m1", "10.77.0.11");
+        assertThatThrownBy(() -> ClusterInit.settings(network, options(Optional.empty(), List.of(spec), List.of())))
+                .hasMessageStartingWith(spec + " does not name a node");
     }
 }

@@ -61,11 +61,9 @@ final class NodeJoinTest {
     }
 
     private NewNode write(Path file, Map<String, String> settings) throws Exception {
-        return NewNode.write(
-                file,
-                settings,
-                keyFile -> KeyFile.read(keyFile).getFirst(),
-                keyFile -> KeyFile.copy(keyFile, token.key()));
+        NewNode node = NewNode.plan(file, settings, token.key(), Map.of());
+        node.write();
+        return node;
     }
 
     private Map<String, String> witnessSettings() throws SetupException {
@@ -94,12 +92,14 @@ final class NodeJoinTest {
         Path own = Files.writeString(directory.resolve("topology"), "own");
         Map<String, String> settings = witnessSettings();
         settings.put("MASTER_CFG", directory.resolve("master").toString());
-        List<Path> created = new ArrayList<>();
-        NodeJoin.createMooseFsFiles(token, settings, created);
-        assertThat(created).isEmpty();
+        assertThat(NodeJoin.missingFiles(token, settings)).isEmpty();
 
         settings.put("NODE_NAME", "m2");
-        NodeJoin.createMooseFsFiles(token, settings, created);
+        List<Path> created = new ArrayList<>();
+        for (var file : NodeJoin.missingFiles(token, settings).entrySet()) {
+            NodeJoin.createFile(file.getKey(), file.getValue(), directory.resolve("master"));
+            created.add(file.getKey());
+        }
         assertThat(created).containsExactly(directory.resolve("master"), directory.resolve("new/exports"));
         assertThat(Files.readString(created.getLast(), StandardCharsets.ISO_8859_1))
                 .isEqualTo(token.files().get(SettingsFile.EXPORTS));
@@ -144,7 +144,7 @@ final class NodeJoinTest {
         NewNode node = write(file, witnessSettings());
 
         assertThat(node.config().cluster().self().name()).isEqualTo("w1");
-        assertThat(node.fingerprint()).isEqualTo(KeyFile.read(key).getFirst().fingerprint());
+        assertThat(node.config().local().keyFile()).hasSameTextualContentAs(key);
         Path copied = directory.resolve("mfsha.key");
         assertThat(Files.getPosixFilePermissions(copied)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(Files.readString(file))
@@ -176,5 +176,15 @@ final class NodeJoinTest {
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("LEASE_MILLIS = soon");
         assertThat(directory).isDirectoryNotContaining("glob:**mfsha.*");
+    }
+
+    @Test
+    void acceptsExistingConfigurationOnlyWithSameKey() throws Exception {
+        Path file = directory.resolve("mfsha.cfg");
+        write(file, witnessSettings());
+
+        assertThat(NewNode.plan(file, witnessSettings(), token.key(), Map.of()).unwritten()).isEmpty();
+        assertThatThrownBy(() -> NewNode.plan(file, witnessSettings(), KeyFile.generate(new SecureRandom()), Map.of()))
+                .hasMessageContaining("the key of another cluster");
     }
 }

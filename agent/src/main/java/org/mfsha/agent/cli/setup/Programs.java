@@ -1,0 +1,67 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** Runs the programs with which the setup changes this host, and with which {@code mfsha leave} undoes that. */
+final class Programs {
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    private Programs() {}
+
+    /** Returns whether systemd runs, and has a unit for an agent with this configuration file. */
+    static boolean hasSystemd(Path configFile) {
+        return Files.isDirectory(Path.of("/run/systemd/system"))
+                && configFile.toAbsolutePath().normalize().toString().matches("/etc/mfs/([^/]+/)?mfsha\\.cfg");
+    }
+
+    /**
+     * Prepares a command with a fixed working directory and environment. The operator's directory, PWD and PATH may be
+     * on MooseFS, where an access would hang.
+     */
+    static ProcessBuilder builder(String... command) {
+        var builder = new ProcessBuilder("/usr/bin/env").directory(new File("/"));
+        builder.command().addAll(List.of(command));
+        builder.environment().clear();
+        builder.environment().put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+        // Debian's update-rc.d would reload systemd in spite of --no-reload.
+        builder.environment().put("SYSTEMCTL_SKIP_SYSV", "1");
+        return builder;
+    }
+
+    /** Returns whether a command exits with status 0. */
+    static boolean succeeds(String... command) throws IOException, InterruptedException {
+        return finish(command).exitValue() == 0;
+    }
+
+    /** Returns a property of a systemd unit, such as {@code ActiveState}. */
+    static String property(String unit, String name) throws IOException, InterruptedException {
+        return run("systemctl", "show", "--value", "--property=" + name, unit);
+    }
+
+    /** Runs a command and returns its output, which must fit into a pipe. Fails unless the command succeeds. */
+    static String run(String... command) throws IOException, InterruptedException {
+        Process process = finish(command);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        if (process.exitValue() != 0) {
+            String errors = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+            throw new IOException("`" + String.join(" ", command) + "` failed: " + (errors + output).strip());
+        }
+        return output;
+    }
+
+    private static Process finish(String... command) throws IOException, InterruptedException {
+        Process process = builder(command).start();
+        if (!process.waitFor(TIMEOUT)) {
+            process.destroyForcibly();
+            throw new IOException(
+                    "`" + String.join(" ", command) + "` did not end within " + TIMEOUT.toMinutes() + " minutes");
+        }
+        return process;
+    }
+}

@@ -1,0 +1,86 @@
+package org.mfsha.agent.cli.setup;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+import org.mfsha.agent.cluster.crypto.KeyException;
+import org.mfsha.agent.cluster.status.ProgramVersion;
+import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.workers.Failures;
+
+/**
+ * Executes the requests of an {@link SshHost} on the other end of its ssh connection.
+ *
+ * <p>Each message is one line that starts with {@link #PREFIX}, which distinguishes it from the output of login
+ * scripts. The first has the version of mfsha. All others are JSON in Base64, and need not be compatible between
+ * versions. The session ends with its input, so an interrupted {@code mfsha init} leaves no process behind.
+ */
+public final class SetupSession {
+    static final String PREFIX = "mfsha-setup:";
+
+    private SetupSession() {}
+
+    /** Requests a stage for a node. The token is the text of a {@link JoinToken}. */
+    record Request(SetupHost.Stage stage, String configFile, String node, String token) {
+        /** Omits the token, which is secret. */
+        @Override
+        public String toString() {
+            return stage + " " + node;
+        }
+    }
+
+    /** Has either the outcome of a stage or an error message. */
+    record Reply(Optional<SetupHost.Outcome> outcome, String error) {}
+
+    /** Answers requests until the input ends or a request fails. */
+    public static void serve(BufferedReader in, PrintWriter out) throws InterruptedException {
+        out.println("\n" + PREFIX + ProgramVersion.get());
+        out.flush();
+        Optional<HostSetup> setup = Optional.empty();
+        try {
+            for (Optional<String> line = next(in); line.isPresent(); line = next(in)) {
+                Request request = decode(Request.class, line.get());
+                if (setup.isEmpty()) { // The later stages make exactly the changes that the operator has seen.
+                    setup = Optional.of(HostSetup.ofJoiningNode(
+                            Path.of(request.configFile()),
+                            JoinToken.parse(request.token()),
+                            Optional.of(request.node()),
+                            Map.of()));
+                }
+                send(out, new Reply(Optional.of(setup.get().execute(request.stage())), ""));
+            }
+        } catch (SetupException | ConfigException | KeyException | IOException e) {
+            send(out, new Reply(Optional.empty(), Failures.message(e)));
+        }
+    }
+
+    static void send(PrintWriter out, Record message) {
+        byte[] json = RecordJson.pretty(message).getBytes(StandardCharsets.UTF_8);
+        out.println(PREFIX + Base64.getEncoder().encodeToString(json));
+        out.flush();
+    }
+
+    /** Returns the next message without its prefix, or empty at the end of the input. */
+    static Optional<String> next(BufferedReader in) throws IOException {
+        for (String line = in.readLine(); line != null; line = in.readLine()) {
+            if (line.startsWith(PREFIX)) {
+                return Optional.of(line.substring(PREFIX.length()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    static <R extends Record> R decode(Class<R> type, String message) throws SetupException {
+        try {
+            return RecordJson.parse(type, new String(Base64.getDecoder().decode(message), StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException _) { // Its text could quote the cluster key.
+            throw new SetupException("a message was damaged or cut off in the ssh connection: run the command again");
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package org.mfsha.agent.cli.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cli.setup.SetupRules.Fact;
+import org.mfsha.agent.config.TestConfig;
+
+final class SetupRulesTest {
+    private static List<String> obstacles(String facts) {
+        return SetupRules.obstacles(
+                TestConfig.ofCandidate("a", "127.0.0.1").build(),
+                Stream.of(facts.split(" ", -1)).map(Fact::valueOf).collect(Collectors.toSet()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FIRST", "FIRST HAS_METADATA", "OLD_DROP_IN",
+        "FIRST MASTER_RUNS HAS_METADATA VIRTUAL_IP_AT_BOOT ADOPTION_PENDING"})
+    void acceptsHost(String facts) {
+        assertThat(obstacles(facts)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NO_SYSTEMD, systemd is not running",
+        "WRONG_HOST, does not have the address",
+        "OLD_STATE, another cluster",
+        "MASTER_RUNS HAS_METADATA, an mfsmaster is running",
+        "HAS_METADATA, has MooseFS metadata",
+        "VIRTUAL_IP_AT_BOOT, assigns the virtual IP",
+        "FIRST HAS_METADATA VIRTUAL_IP_AT_BOOT, or start mfsmaster",
+        "FIRST OUTDATED_METADATA, is outdated",
+        "FIRST ADOPTION_PENDING VIRTUAL_IP_AT_BOOT, is not running",
+        "FIRST MASTER_RUNS OLD_DROP_IN, earlier release"
+    })
+    void refusesHostWithOneReason(String facts, String reason) {
+        assertThat(obstacles(facts)).singleElement().asString().contains(reason);
+    }
+
+    @Test
+    void requiresSameMooseFsVersionOnlyOnCandidates() {
+        Optional<String> version = Optional.of("4.57.5");
+        assertThat(SetupRules.versionObstacle(version, version)).isEmpty();
+        assertThat(SetupRules.versionObstacle(version, Optional.empty())).isEmpty();
+        assertThat(SetupRules.versionObstacle(version, Optional.of("4.59.2"))).isPresent();
+    }
+}
