@@ -5,7 +5,7 @@ argument_specs:
     description:
       - Installs mfsha, and creates a cluster or adopts a running mfsmaster.
       - In an existing cluster, upgrades and configures one node at a time, and adds the hosts that are not members yet.
-      - Must run on all nodes in the same play. Does not install or configure MooseFS.
+      - Must run on all nodes in the same play. Does not install MooseFS.
     options:
       mfsha_package:
         type: str
@@ -38,6 +38,10 @@ argument_specs:
         description:
           - Settings of mfsha.cfg, by key. Keys that are not listed keep their values.
           - The value null resets a key to its default.
+      mfsha_adopt:
+        type: bool
+        default: true
+        description: Whether to adopt a running mfsmaster. If false, the run ends when the cluster is ready for that.
       mfsha_allow_downgrade:
         type: bool
         default: false

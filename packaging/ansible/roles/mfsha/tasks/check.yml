@@ -108,3 +108,7 @@
       -e mfsha_start_cluster=true.
     quiet: true
   when: mfsha_established and mfsha_node.entry in mfsha_members and not mfsha_node.running
+
+- name: Check the connection
+  ansible.builtin.import_tasks: connection.yml
+  when: mfsha_established

@@ -10,8 +10,3 @@
     that: mfsha_doctor.rc != 10
     fail_msg: "{{ ['Fix the critical findings of `mfsha doctor`, and run the playbook again.'] + mfsha_doctor.stdout_lines }}"
     quiet: true
-
-- name: Show the warnings of mfsha doctor
-  ansible.builtin.debug:
-    msg: "{{ mfsha_doctor.stdout_lines }}"
-  when: mfsha_doctor.rc == 9

@@ -34,7 +34,9 @@
       loop: "{{ mfsha_order }}"
       loop_control:
         loop_var: mfsha_turn
-      when: mfsha_established or not ansible_check_mode
+      when:
+        - mfsha_established or not ansible_check_mode
+        - not mfsha_awaits_adoption | bool
 
     - name: Record the node names
       ansible.builtin.copy:
@@ -45,9 +47,10 @@
         owner: root
         group: root
         mode: "0644"
-      when: mfsha_node.configured or not ansible_check_mode
+      when:
+        - mfsha_node.configured or not ansible_check_mode
+        - not mfsha_awaits_adoption | bool
 
-    - name: Show the problems that mfsha reports
-      ansible.builtin.debug:
-        msg: "{{ mfsha_status.problems | map(attribute='message') | list }}"
-      when: inventory_hostname == mfsha_order[-1] and mfsha_status.problems != []
+    - name: Report the findings of the doctor
+      ansible.builtin.include_tasks: report.yml
+      when: not ansible_check_mode

@@ -12,8 +12,13 @@
   changed_when: true
   when: ansible_check_mode
 
-- name: Configure a new node
-  when: not mfsha_node.configured and not ansible_check_mode
+- name: Configure mfsha
+  ansible.builtin.import_tasks: settings.yml
+  when: mfsha_node.configured
+
+# Both commands also prepare MooseFS on the host. When repeated, they complete what an interrupted run has left.
+- name: Set up a new node
+  when: not mfsha_node.started and not ansible_check_mode
   block:
     - name: Create the configuration and the cluster key
       ansible.builtin.command:
@@ -26,10 +31,6 @@
     - name: Join the cluster
       ansible.builtin.import_tasks: join.yml
       when: inventory_hostname != mfsha_source.host
-
-- name: Configure mfsha
-  ansible.builtin.import_tasks: settings.yml
-  when: mfsha_node.configured
 
 - name: Check the host before the first start
   ansible.builtin.import_tasks: doctor.yml

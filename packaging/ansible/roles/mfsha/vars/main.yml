@@ -8,6 +8,7 @@ mfsha_used_names: "{{ mfsha_recorded_names + mfsha_member_names }}"
 # Once the running cluster has removed a node, its replacement may have the same name.
 mfsha_is_old_voter: "{{ mfsha_node_name in mfsha_used_names and mfsha_node.entry in mfsha_members }}"
 mfsha_hosts: "{{ mfsha_candidates + mfsha_witnesses }}"
+mfsha_awaits_adoption: "{{ true in mfsha_hosts | map('extract', hostvars) | map(attribute='mfsha_postponed', default=false) | list }}"
 
 # The keys that a rolling restart cannot change safely, with their defaults.
 mfsha_fixed_settings:

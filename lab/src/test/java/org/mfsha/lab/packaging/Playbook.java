@@ -26,7 +26,7 @@ final class Playbook {
     private static final Pattern RECAP = Pattern.compile("(?m)^(\\w+) +: ok=\\d+ +changed=(\\d+)");
 
     /** The machines have no sudo, no SFTP server and no pseudo-terminals. */
-    private static final String CONFIGURATION = """
+    static final String CONFIGURATION = """
             [defaults]
             interpreter_python = /usr/bin/python3
             display_skipped_hosts = false
