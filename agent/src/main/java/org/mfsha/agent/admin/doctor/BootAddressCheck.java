@@ -74,7 +74,8 @@ record BootAddressCheck(Inet4Address virtualIp, List<Path> files) implements Che
                         file + " assigns the virtual IP " + virtualIp.getHostAddress() + " to this host at boot",
                         "after a reboot two hosts would have the virtual IP, and clients "
                                 + "could reach the wrong one until the agent removes it",
-                        "remove the address from that file, but do not remove it from the interface yet"))
+                        "replace it in that file with this host's own address, or remove it if the host already gets"
+                                + " that address at boot; do not remove it from the interface yet"))
                 .toList();
     }
 }

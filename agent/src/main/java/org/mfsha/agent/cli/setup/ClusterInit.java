@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.NameResolutionCheck;
 import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.config.VirtualIpConfig;
@@ -59,7 +60,10 @@ public final class ClusterInit {
                     .split(",", -1)[0]
                     .strip();
             boolean isRouted = firstInterface.equals(VirtualIpConfig.LOOPBACK);
-            Optional<AssignedAddress> local = isRouted ? Optional.empty() : findLocalAddress(virtualIp.get(), options.address(), name);
+            Optional<String> listed = self.flatMap(entry -> newAddress(entry, virtualIp.get()));
+            Optional<AssignedAddress> local = isRouted
+                    ? Optional.empty()
+                    : findLocalAddress(virtualIp.get(), options.address().or(() -> listed), name);
             if (options.address().isPresent() && (isRouted || self.isPresent())) {
                 problems.add("--address cannot be combined with a routed virtual IP or with " + name
                         + "@ADDRESS: add the address with `ip address add`");
@@ -131,6 +135,16 @@ public final class ClusterInit {
                                 + ": specify the one at which the other nodes can reach it (--candidate " + name
                                 + "@ADDRESS)");
         return Optional.empty();
+    }
+
+    /** Returns the address of a node's entry that is in the subnet of the virtual IP, if this host still lacks it. */
+    private Optional<String> newAddress(String entry, Inet4Address virtualIp) {
+        return Stream.of(entry.substring(entry.indexOf('@') + 1).split("\\+", -1))
+                .filter(address -> hostNetwork
+                        .resolveInSubnet(address, virtualIp)
+                        .filter(own -> !hostNetwork.host().hasAddress(own.address()))
+                        .isPresent())
+                .findFirst();
     }
 
     private Optional<AssignedAddress> findLocalAddress(Inet4Address virtualIp, Optional<String> given, String name) {

@@ -138,6 +138,16 @@ final class ClusterInitTest {
     }
 
     @Test
+    void takesNewAddressFromOwnEntryUnlessItIsInUse() throws Exception {
+        var network = FakeHostNetworks.host("new", "10.77.0.100");
+        var unused = options(Optional.empty(), List.of("new@10.77.0.15", "m2"), List.of());
+        var used = options(Optional.empty(), List.of("new@10.77.0.66", "m2"), List.of());
+
+        assertThat(ClusterInit.settings(network, unused).get("CANDIDATES")).startsWith("new@10.77.0.15,");
+        assertThatThrownBy(() -> ClusterInit.settings(network, used)).hasMessageContaining("10.77.0.66 is in use");
+    }
+
+    @Test
     void takesNewAddressFromOptionOrFromHostName() throws Exception {
         assertThat(withAddress("w1", Optional.of("10.77.0.11")).get("CANDIDATES")).startsWith("w1@10.77.0.11,");
         assertThat(withAddress("w1", Optional.empty()).get("CANDIDATES")).startsWith("w1@10.77.0.21,");
