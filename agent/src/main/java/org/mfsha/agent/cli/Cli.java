@@ -122,6 +122,7 @@ public final class Cli {
                 new Entry("Setup", new JoinCommand(), "set up a node from a join token"),
                 new Entry("Setup", new RunCommand(daemon), "run the agent"),
                 new Entry("Setup", new AdoptCommand(), "take over from a running mfsmaster"),
+                new Entry("Setup", new TestFailoverCommand(), "kill the leader's mfsmaster, and measure the wait"),
                 new Entry("Setup", new LeaveCommand(), "remove this node, or return to plain MooseFS"),
                 new Entry("Monitoring", new StatusCommand(), "show the leader, the nodes and all problems"),
                 new Entry("Monitoring", new DoctorCommand(), "check this host and the cluster"),

@@ -1,11 +1,8 @@
 package org.mfsha.agent.cli;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.net.Inet4Address;
-import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -140,7 +137,7 @@ final class InitCommand extends BaseCommand {
             boolean hasChanges = setup.check();
             if (dryRun) {
                 print(DRY_RUN);
-            } else if (yes || !hasChanges || isConfirmed()) {
+            } else if (yes || !hasChanges || Prompt.ofStandardInput(out()).confirm()) {
                 setup.apply();
             } else {
                 throw new SetupException("cancelled; no host was changed. Answer yes, or add --yes");
@@ -150,14 +147,6 @@ final class InitCommand extends BaseCommand {
 
     private InitOptions options(List<String> others) throws ConfigException {
         return new InitOptions(name, others, witnesses, virtualIp, address, setupOptions.extraSettings());
-    }
-
-    private boolean isConfirmed() throws IOException {
-        return prompt().readValue("Continue? (yes/no)", Optional.of("no")).orElseThrow().matches("(?i)y|yes");
-    }
-
-    private Prompt prompt() {
-        return new Prompt(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out());
     }
 
     private void print(String text) {
@@ -178,7 +167,7 @@ final class InitCommand extends BaseCommand {
     }
 
     private InitOptions promptForMissing(InitOptions given, HostNetwork network) throws IOException {
-        Prompt prompt = prompt();
+        Prompt prompt = Prompt.ofStandardInput(out());
         Optional<String> virtualIp = given.virtualIp().isPresent()
                 ? given.virtualIp()
                 : prompt.readValue(

@@ -2,7 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,6 +16,16 @@ final class Prompt {
     Prompt(BufferedReader in, PrintWriter out) {
         this.in = in;
         this.out = out;
+    }
+
+    /** Returns a prompt that reads the standard input. */
+    static Prompt ofStandardInput(PrintWriter out) {
+        return new Prompt(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())), out);
+    }
+
+    /** Asks whether the command may do what it has just described. */
+    boolean confirm() throws IOException {
+        return readValue("Continue? (yes/no)", Optional.of("no")).orElseThrow().matches("(?i)y|yes");
     }
 
     /** Prompts for a single value. */

@@ -303,6 +303,16 @@ public final class GuardedMaster implements AutoCloseable {
     }
 
     /**
+     * Sends SIGKILL to mfsmaster. Unlike {@link #kill}, this informs neither the guard nor the interposer, so that the
+     * failure has to be detected like any crash.
+     *
+     * @return whether the signal was sent
+     */
+    public boolean crash() {
+        return masterProcess.map(ProcessHandle::destroyForcibly).orElse(false);
+    }
+
+    /**
      * Makes mfsmaster close its ports, save its metadata as {@code metadata.mfs}, and exit (metadata.c, meta_term;
      * 3.0.117 and 4.59.2). The lease still applies.
      */

@@ -167,6 +167,11 @@ public final class MasterLease {
         });
     }
 
+    /** Makes the serving mfsmaster crash, to test the failover. Returns false if none is serving. */
+    public boolean crashMaster() {
+        return armedProcess().map(GuardedMaster::crash).orElse(false);
+    }
+
     /** Ends the leadership, and immediately kills the serving mfsmaster and removes the virtual IP. */
     public void killNow() {
         lease.set(Optional.empty());

@@ -8,6 +8,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.admin.operations.CrashMasterOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
 import org.mfsha.agent.admin.operations.FinishKeyRotationOperation;
@@ -136,6 +137,10 @@ final class AgentOperations {
         router.add(Api.MEMBER_PREFER, member);
 
         router.add(Api.RESTART_PERMIT, new RestartPermitOperation(self, cluster.view(), permits, status::risks));
+        router.add(
+                Api.CRASH_MASTER,
+                new CrashMasterOperation(
+                        status::risks, () -> permits.isRestartPending(BootClock.nanos()), node::crashMaster));
         router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
         router.add(Api.SETTINGS, settings);
     }

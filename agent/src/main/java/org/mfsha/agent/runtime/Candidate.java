@@ -359,6 +359,11 @@ final class Candidate implements LocalNode {
         return true;
     }
 
+    @Override
+    public boolean crashMaster() {
+        return replica.leader().lease().crashMaster();
+    }
+
     private boolean isLastLeader() {
         Coordinator.View view = cluster.view().get();
         try {

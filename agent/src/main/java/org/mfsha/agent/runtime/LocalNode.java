@@ -125,6 +125,11 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
         return false;
     }
 
+    /** Makes the serving mfsmaster crash, to test the failover. Returns false if none is serving on this node. */
+    default boolean crashMaster() {
+        return false;
+    }
+
     default Optional<HookService> hooks() {
         return Optional.empty();
     }

@@ -267,6 +267,8 @@ final class ArchitectureTest {
                         "ProcessProtection.setAutogroupPriority",
                         // The module linux cannot use DurableFile. The gate's files last only as long as its process.
                         "PipeGate.createFiles",
+                        // Writes to MooseFS as an application does, to test the failover.
+                        "ProbeDirectory.write",
                         // A child process writes its output to a file that no other user can replace.
                         "ConfigValidator.run",
                         "EmptyMaster.start",

@@ -79,6 +79,8 @@ public final class Api {
     public static final OperationType<PreferMember, String> MEMBER_PREFER = ofText("member-prefer", PreferMember.class);
     public static final OperationType<Restart, PermitDecision> RESTART_PERMIT =
             ofRecord("restart-permit", Restart.class, PermitDecision.class);
+    public static final OperationType<CrashMaster, PermitDecision> CRASH_MASTER =
+            ofRecord("crash-master", CrashMaster.class, PermitDecision.class);
     public static final OperationType<Verify, VerificationRun> VERIFY =
             ofRecord("verify", Verify.class, VerificationRun.class);
     public static final OperationType<ReadSettings, MasterSettings> SETTINGS =
@@ -260,10 +262,18 @@ public final class Api {
     public record Restart(Optional<Boolean> allowOutage) {}
 
     /**
-     * The reply to a request for a restart permit.
+     * Requests that the leader kill its mfsmaster, to test the failover.
      *
-     * @param granted whether the node may restart
-     * @param waitReason the reason why the node has to wait; an empty string if it may restart
+     * @param epoch the leader's epoch, so that a late or repeated request cannot affect its successor
+     * @param dryRun whether only to report if the request would be granted
+     */
+    public record CrashMaster(long epoch, boolean dryRun) {}
+
+    /**
+     * The leader's reply to a request for a restart permit, or for a crash of its mfsmaster.
+     *
+     * @param granted whether the node may restart, or mfsmaster was killed
+     * @param waitReason the reason why the node has to wait; an empty string if the request is granted
      */
     public record PermitDecision(boolean granted, String waitReason) {
         public static final PermitDecision GRANTED = new PermitDecision(true, "");

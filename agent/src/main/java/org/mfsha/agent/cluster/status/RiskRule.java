@@ -198,6 +198,51 @@ public record RiskRule(Status status, boolean external, boolean strict) {
     }
 
     /**
+     * Returns why the leader's mfsmaster must not be killed for a test, if only the operator can change that. The
+     * clause includes the remedy. Empty if there is no such reason; {@link #whyCrashMustWait} has the others.
+     */
+    public Optional<String> whyCrashIsRefused() {
+        if (external) {
+            return Optional.of("an external failover manager chooses the leader, so mfsha cannot know whether another"
+                    + " node would take over: test the failover with that manager");
+        }
+        if (status.pause().isPresent()) {
+            return Optional.of("no node takes over while failover is paused: run `mfsha resume` first");
+        }
+        if (strict && status.nodes().stream().filter(RiskRule::isCandidate).count() < 3) {
+            return Optional.of("the new leader would have no standby at first, and then "
+                    + SynchronousStatus.withoutStandby(true) + ": set SYNCHRONOUS = on for the test");
+        }
+        return successors().stream()
+                .flatMap(node -> risksOf(new Disruption.Switchover(node.name())).stream())
+                .filter(Risk::caused)
+                .map(risk -> "afterwards, " + risk.message())
+                .findFirst();
+    }
+
+    /** Returns why a takeover would be unsafe or slow now, although that may end by itself. Empty if it would not. */
+    public Optional<String> whyCrashMustWait() {
+        Redundancy redundancy = withRedundancy().redundancy().orElseThrow();
+        if (!redundancy.canLoseHost()) {
+            return Optional.of(redundancy.reason());
+        }
+        if (status.recovery().filter(RecoveryStatus::active).isPresent()) {
+            return Optional.of("the recovery after the last takeover has not finished");
+        }
+        if (!hasSecondCopy(status.epoch())) {
+            return Optional.of("no standby is in sync");
+        }
+        if (successors().stream().noneMatch(node -> node.degradations().isEmpty())) {
+            return Optional.of("every hot standby is degraded");
+        }
+        return Optional.empty();
+    }
+
+    private List<NodeStatus> successors() {
+        return otherCandidates().stream().filter(NodeStatus::hot).toList();
+    }
+
+    /**
      * Returns whether a candidate other than the leader stores the leader's metadata now. A command that has started
      * an epoch checks this before it reports success.
      *
