@@ -18,6 +18,7 @@ nav:
   - docs/quick-start.md
   - docs/faq.md
   - How-to guides:
+      - docs/how-to/setup.md
       - docs/how-to/operations.md
       - docs/how-to/troubleshooting.md
       - docs/how-to/networks.md

@@ -1,6 +1,9 @@
 package org.mfsha.lab.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.lab.packaging.GuideLabTest.OPERATIONS;
+import static org.mfsha.lab.packaging.GuideLabTest.SETUP_OPTIONS;
+import static org.mfsha.lab.packaging.GuideLabTest.TROUBLESHOOTING;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +28,6 @@ import org.mfsha.lab.system.Await;
 @Timeout(2400)
 class FirstMonthLabTest {
     private static final GuideDocument QUICK_START = GuideLabTest.GUIDE.getFirst();
-    private static final GuideDocument TROUBLESHOOTING = GuideLabTest.GUIDE.getLast();
 
     /** MooseFS needs a pass of its chunk loop, which takes five minutes, to replace a missed copy. */
     private static final Duration REPLICATION_TIMEOUT = Duration.ofMinutes(8);
@@ -101,39 +103,54 @@ class FirstMonthLabTest {
 
     private void followQuickStart() throws Exception {
         String mount = shell("m1", "pgrep mfsmount");
-        String fstab = QUICK_START
-                .section("8. Make mounts and services wait for a leader")
-                .getFirst()
-                .text()
-                .getFirst();
-        onEveryHost("echo '" + fstab + "' >/etc/fstab");
+        runner.acceptFindings("mount-at-boot", "service-before-mount");
         for (Step step : QUICK_START.steps("Create the cluster", Hosts.TRIO)) {
             if (step.command().equals("mfsha adopt")) {
                 assertThat(shell("m1", "mfsha status --wait")).doesNotContain("Problems");
             }
             run(QUICK_START, List.of(step));
         }
-        assertHealthy("the setup");
-        assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
+        awaitWrites("m1");
+        awaitRedundancy();
         assertThat(shell("m1", "ss -Htnp src 10.77.0.100 dport '<=' :9422"))
                 .doesNotContain("mfsmount", "mfschunkserver");
 
-        run(QUICK_START, QUICK_START.steps("Test the cluster", Hosts.TRIO));
+        run(QUICK_START, QUICK_START.steps("Test a failover", Hosts.TRIO));
+        assertThat(shell("m3", "ls -A /mnt/mfs").lines()).containsExactly("app", "existing");
+
+        makeMountsAndServicesWait();
+        run(SETUP_OPTIONS, SETUP_OPTIONS.steps("Enable fsync on the chunkservers", Hosts.TRIO));
+        assertHealthy("the quick start");
+        assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
+
+        run(SETUP_OPTIONS, SETUP_OPTIONS.steps("Test a reboot", Hosts.TRIO));
         assertHealthy("a reboot with step-down");
         for (String leader : List.of("m1", "m2")) {
             assertThat(shell(leader, "journalctl --unit=mfsha")).contains("stats file has been loaded");
         }
     }
 
+    private void makeMountsAndServicesWait() throws Exception {
+        List<CodeBlock> files = OPERATIONS.section("Make mounts and services wait for a leader");
+        for (String name : Hosts.TRIO) {
+            Machine host = hosts.machine(name);
+            host.run("mkdir", "/etc/systemd/system/app.service.d");
+            Files.write(host.file("/etc/fstab"), files.getFirst().text());
+            Files.write(
+                    host.file("/etc/systemd/system/app.service.d/override.conf"),
+                    files.getLast().text());
+            host.run("systemctl", "daemon-reload");
+        }
+    }
+
     private void rebootLeaderWithoutStepDown() throws Exception {
-        hosts.machine("m2").attempt("systemctl", "reboot"); // The shutdown may kill the command.
-        hosts.awaitReboot("m2");
+        hosts.machine("m1").attempt("systemctl", "reboot"); // The shutdown may kill the command.
+        hosts.awaitReboot("m1");
         assertHealthy("a reboot without step-down");
     }
 
     private void loseAndReplaceLeader() throws Exception {
-        shell("m1", "mfsha switchover m2");
-        assertHealthy("a switchover");
+        assertThat(hosts.leader().orElseThrow().node()).isEqualTo("m2");
         shell("m2", "systemd-run --service-type=exec -p StandardInput=file:/mnt/mfs/app/m1.log sleep infinity");
         hosts.crash("m2");
         awaitWrites("m1");

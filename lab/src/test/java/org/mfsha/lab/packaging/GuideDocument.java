@@ -21,18 +21,19 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return parse(name, lines(name));
     }
 
-    /** Reads the quick start as its section "Other layouts" changes it for a witness, and a dedicated master on m1. */
+    /** Reads the quick start as "Other layouts" in setup.md changes it for a witness, and a dedicated master on m1. */
     static GuideDocument quickStartWithWitness() {
         return quickStartWithWitness("docs/quick-start.md");
     }
 
-    /** Like {@link #quickStartWithWitness()}, for the quick start of another release. */
+    /** Like {@link #quickStartWithWitness()}, for setup.md or the quick start of release 0.5.0. */
     static GuideDocument quickStartWithWitness(String name) {
         String text = String.join("\n", lines(name))
                 .replace(
                         ": m2,m3",
                         ": m2\nWitness, a host that only votes, such as a chunkserver (needed with fewer than three"
                                 + " candidates): w1")
+                .replace("init m2 m3", "init m2 --witness w1")
                 .replace("# On every host:\necho", "# On m2 and w1:\necho")
                 .replace("# On m2 and m3:", "# On m2:")
                 .replace("m2, m3 since", "m2 since")

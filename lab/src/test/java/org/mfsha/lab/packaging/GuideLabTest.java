@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,21 +32,19 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 @Timeout(1200)
 class GuideLabTest {
-    /**
-     * The documents of the guide. The troubleshooting guide starts from the state that the operations guide leaves.
-     */
-    static final List<GuideDocument> GUIDE = Stream.of(
-                    "docs/quick-start.md", "docs/how-to/operations.md", "docs/how-to/troubleshooting.md")
-            .map(GuideDocument::read)
-            .toList();
+    static final GuideDocument SETUP_OPTIONS = GuideDocument.read("docs/how-to/setup.md");
+    static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
+
+    /** Starts from the state that the operations guide leaves. */
+    static final GuideDocument TROUBLESHOOTING = GuideDocument.read("docs/how-to/troubleshooting.md");
+
+    static final List<GuideDocument> GUIDE =
+            List.of(GuideDocument.read("docs/quick-start.md"), SETUP_OPTIONS, OPERATIONS, TROUBLESHOOTING);
 
     private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
-    private static final GuideDocument TROUBLESHOOTING = GUIDE.getLast();
+    private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness(SETUP_OPTIONS.name());
     private static final String SETUP = "Create the cluster";
     private static final String EMPTY_FILE_SYSTEM = "Start with an empty file system";
-
-    /** The test stops after this many failed commands, because further failures would be of little use. */
-    private static final int MAX_FAILURES = 5;
 
     private static final String TREE = "/mnt/mfs/projects";
 
@@ -99,6 +96,12 @@ class GuideLabTest {
         hosts = Hosts.boot(directory, PackageFile.built(".deb"));
     }
 
+    /** Reports all deviations together, and also if the test could not continue after one of them. */
+    @AfterEach
+    void reportDeviations() {
+        assertThat(failures).as("commands that do not behave as documented").isEmpty();
+    }
+
     @AfterEach
     void shutDownHosts() throws Exception {
         if (hosts != null) {
@@ -113,11 +116,11 @@ class GuideLabTest {
         run(runner, QUICK_START, "1. Install the package");
         String chapter = "";
         boolean changed = false;
-        for (GuideDocument document : GUIDE.subList(1, GUIDE.size())) {
+        for (GuideDocument document : List.of(OPERATIONS, TROUBLESHOOTING)) {
             for (CodeBlock block : document.blocks()) {
                 if (!block.chapter().equals(chapter)) {
                     if (chapter.equals(EMPTY_FILE_SYSTEM)) { // It links to this setting, which the doctor recommends.
-                        run(runner, QUICK_START, "Optional: enable fsync on the chunkservers");
+                        run(runner, OPTIONS, "Enable fsync on the chunkservers");
                     }
                     if (changed) {
                         failures.addAll(runner.alarms(chapter));
@@ -130,15 +133,11 @@ class GuideLabTest {
                     continue;
                 }
                 for (Step step : block.steps(Hosts.NAMES)) {
-                    assertThat(failures)
-                            .as("commands that do not behave as documented")
-                            .hasSizeLessThan(MAX_FAILURES);
                     failures.addAll(runner.run(document, step));
                     changed |= !GuideRunner.isReadOnly(step);
                 }
             }
         }
-        assertThat(failures).as("commands that do not behave as documented").isEmpty();
         assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
     }
 
@@ -147,6 +146,7 @@ class GuideLabTest {
         hosts.startPlainMooseFs();
         var runner = new GuideRunner(hosts);
         run(runner, QUICK_START, QUICK_START.steps(SETUP));
+        hosts.awaitSteadyState();
 
         recoverLostChunks(runner);
         forceFailover(runner);
@@ -222,36 +222,30 @@ class GuideLabTest {
         int adoption = setup.stream().map(Step::command).toList().indexOf("mfsha adopt");
 
         run(runner, QUICK_START, setup.subList(0, adoption));
-        run(runner, QUICK_START, "Undo the setup");
-        run(
-                runner,
-                QUICK_START,
-                QUICK_START.section("Choice A: give the host a new address").getLast());
+        run(runner, OPTIONS, "Undo the setup");
+        run(runner, OPTIONS, "Restore the addresses");
         assertThat(shell("m1", "hostname -I; cat /etc/network/interfaces")).doesNotContain("10.77.0.11");
         shell("m1", "systemctl restart moosefs-master");
         assertMountServes("existing");
 
-        shell("m2", "rm /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg"); // The first setup has copied them.
-        List<CodeBlock> choice = QUICK_START.section("Choice B: use a new virtual IP");
-        run(runner, QUICK_START, choice.getFirst());
-        run(runner, QUICK_START, choice.getLast());
-        assertThat(shell("m1", "hostname -I")).doesNotContain("10.77.0.101");
-        run(runner, QUICK_START, choice.getFirst());
-        for (String name : Hosts.NAMES) {
-            shell(name, "sed -i 's/100 mfsmaster/101 mfsmaster/; s/11 m1/100 m1/' /etc/hosts");
-        }
-        run(runner, QUICK_START, choice.get(1));
-        runner.substitute("mfsha adopt", "mfsha adopt --force");
-        int init = setup.stream().map(Step::command).toList().indexOf("mfsha init");
-        Step plain = setup.get(init);
-        List<String> warned = new ArrayList<>(plain.expectedOutput());
-        warned.add("WARNING [wrong-address]");
-        run(runner, QUICK_START, List.of(new Step(plain.line(), plain.hosts(), plain.command(), warned)));
-        run(runner, QUICK_START, setup.subList(init + 1, setup.size()));
+        List<CodeBlock> steps = OPTIONS.section("Use a new virtual IP");
+        editHostsFiles("s/11 m1/100 m1/");
+        runner.acceptFindings("wrong-address");
+        run(runner, OPTIONS, steps.getFirst());
+        editHostsFiles("s/100 mfsmaster/101 mfsmaster/");
+        run(runner, OPTIONS, steps.get(1));
+        run(runner, OPTIONS, steps.getLast());
+        hosts.awaitSteadyState();
         assertMountServes("existing");
 
         runner.substitute("10.77.0.100", "10.77.0.101");
         serveFromCopyOfArchive(runner);
+    }
+
+    private void editHostsFiles(String expression) throws Exception {
+        for (String name : Hosts.NAMES) {
+            shell(name, "sed -i '" + expression + "' /etc/hosts");
+        }
     }
 
     private void serveFromCopyOfArchive(GuideRunner runner) throws Exception {
@@ -301,18 +295,18 @@ class GuideLabTest {
                 .toList();
     }
 
-    private static void run(GuideRunner runner, GuideDocument document, String section) throws Exception {
+    private void run(GuideRunner runner, GuideDocument document, String section) throws Exception {
         run(runner, document, stepsOf(document, section));
     }
 
-    private static void run(GuideRunner runner, GuideDocument document, CodeBlock block) throws Exception {
+    private void run(GuideRunner runner, GuideDocument document, CodeBlock block) throws Exception {
         run(runner, document, block.steps(Hosts.NAMES));
     }
 
-    private static void run(GuideRunner runner, GuideDocument document, List<Step> steps) throws Exception {
+    private void run(GuideRunner runner, GuideDocument document, List<Step> steps) throws Exception {
         assertThat(steps).isNotEmpty();
         for (Step step : steps) {
-            assertThat(runner.run(document, step)).isEmpty();
+            failures.addAll(runner.run(document, step));
         }
     }
 

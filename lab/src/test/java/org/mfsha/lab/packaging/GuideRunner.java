@@ -45,6 +45,7 @@ final class GuideRunner {
     /** Maps example values in the guide to the real values that a reader would substitute. */
     private final Map<String, String> substitutions = new LinkedHashMap<>();
 
+    private final List<String> acceptedFindings = new ArrayList<>();
     private final Hosts hosts;
 
     /** Creates a runner that ignores the errors that the hosts have logged so far. */
@@ -62,6 +63,11 @@ final class GuideRunner {
     /** Replaces an example value in all further commands. */
     void substitute(String example, String real) {
         substitutions.put(example, real);
+    }
+
+    /** Lets the setup report findings with these IDs, because the guide has the operator resolve them afterwards. */
+    void acceptFindings(String... ids) {
+        acceptedFindings.addAll(List.of(ids));
     }
 
     /**
@@ -128,13 +134,14 @@ final class GuideRunner {
             Optional<String> failure = deviation(step, result);
             if (failure.isEmpty() || !isReadOnly(step) || System.nanoTime() > deadline) {
                 System.out.println("[root@" + host + " ~]# " + command + "\n" + result.output());
+                failure.ifPresent(reason -> System.out.println("DEVIATION in line " + step.line() + ": " + reason));
                 return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
                         + "\n" + reason + "\n" + result.output());
             }
         }
     }
 
-    private static Optional<String> deviation(Step step, Commands.Result result) {
+    private Optional<String> deviation(Step step, Commands.Result result) {
         Optional<String> missing = step.firstMissingLine(result.output());
         if (missing.isPresent()) {
             return Optional.of("expected output is missing: " + missing.get());
@@ -149,7 +156,9 @@ final class GuideRunner {
         return Optional.empty();
     }
 
-    private static long countFindings(Stream<String> lines) {
-        return lines.filter(line -> line.matches("(WARNING|CRITICAL) .*")).count();
+    private long countFindings(Stream<String> lines) {
+        return lines.filter(line -> line.matches("(WARNING|CRITICAL) .*"))
+                .filter(line -> acceptedFindings.stream().noneMatch(id -> line.contains("[" + id + "]")))
+                .count();
     }
 }

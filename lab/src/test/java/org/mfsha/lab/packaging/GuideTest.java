@@ -32,6 +32,7 @@ final class GuideTest {
                 "docs/quick-start.md",
                 "docs/faq.md",
                 "docs/reference/host-changes.md",
+                "docs/how-to/setup.md",
                 "docs/how-to/operations.md",
                 "docs/how-to/troubleshooting.md",
                 "docs/how-to/networks.md",
@@ -81,6 +82,23 @@ final class GuideTest {
         List<String> readme = commandsOnHosts(GuideDocument.read("README.md").blocks());
         assertThat(readme).isNotEmpty();
         assertThat(commandsOnHosts(GuideLabTest.GUIDE.getFirst().blocks())).containsSubsequence(readme);
+    }
+
+    /** A command counts once for each host. No block is exempt, and no line may combine several commands. */
+    @Test
+    void quickStartReachesAFailoverWithAtMostTenCommandsOnAllHostsTogether() {
+        List<CodeBlock> blocks = GuideLabTest.GUIDE.getFirst().blocks();
+        List<String> commands = commandsOnHosts(blocks);
+        int builds = 1;
+        int copies = Hosts.TRIO.size() - 1;
+
+        assertThat(blocks).allMatch(block -> block.isRunnable() && !block.isSeparate());
+        assertThat(commands).allSatisfy(command -> assertThat(command).doesNotContainPattern("[;&|`]|\\$\\("));
+        assertThat(commands)
+                .filteredOn(command -> command.contains("apt install"))
+                .hasSameSizeAs(Hosts.TRIO);
+        assertThat(commands.getLast()).contains("mfsha test-failover");
+        assertThat(builds + copies + commands.size()).isLessThanOrEqualTo(10);
     }
 
     private static List<String> commandsOnHosts(List<CodeBlock> blocks) {
@@ -140,6 +158,14 @@ final class GuideTest {
         assertThat(step.firstMissingLine("Leader: m2, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
                 .contains("Leader:   m1, epoch 3");
         assertThat(step.firstMissingLine("Leader: m1, epoch 4\nw2 7 ms ago")).contains("w1  12 ms ago");
+    }
+
+    @Test
+    void answersAConfirmationThatFollowsOtherOutput() {
+        var step = new Step(1, List.of("m1"), "mfsha init m2", List.of("...", "Changes:", "Continue? [no]: yes"));
+
+        assertThat(step.input()).isEqualTo("yes\n");
+        assertThat(step.firstMissingLine("Changes:\nContinue? [no]: done")).isEmpty();
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A command in a {@link GuideDocument}, with its expected output.
@@ -16,6 +17,9 @@ import java.util.stream.Collectors;
 record Step(int line, List<String> hosts, String command, List<String> expectedOutput) {
     /** Matches an interactive prompt at the start of the output, optionally followed by the user's input. */
     private static final Pattern PROMPT = Pattern.compile("(\\S.*:)(?: (\\S+))?");
+
+    /** Matches the question that a command asks after it has printed its plan, and the user's input. */
+    private static final Pattern CONFIRMATION = Pattern.compile("(Continue\\? .*:) (\\S+)");
 
     /**
      * Matches values that differ between runs: times, sizes, MAC addresses, process IDs and fingerprints. Does not
@@ -34,16 +38,18 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
 
     /** Returns the input for the command's interactive prompts, one line per prompt. */
     String input() {
-        return prompts().stream()
+        return IntStream.range(0, expectedOutput.size())
+                .mapToObj(this::prompt)
+                .flatMap(Optional::stream)
                 .map(prompt -> Optional.ofNullable(prompt.group(2)).orElse("") + "\n")
                 .collect(Collectors.joining());
     }
 
-    private List<Matcher> prompts() {
-        return expectedOutput.stream()
-                .map(PROMPT::matcher)
-                .takeWhile(Matcher::matches)
-                .toList();
+    /** Returns the question and the input in a line of the expected output, if that line is a prompt. */
+    private Optional<Matcher> prompt(int index) {
+        boolean atStart = expectedOutput.subList(0, index).stream().allMatch(PROMPT.asMatchPredicate());
+        return Optional.of((atStart ? PROMPT : CONFIRMATION).matcher(expectedOutput.get(index)))
+                .filter(Matcher::matches);
     }
 
     /**
@@ -52,9 +58,8 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
      */
     Optional<String> firstMissingLine(String actualOutput) {
         String rest = normalize(actualOutput);
-        List<Matcher> prompts = prompts();
         for (int i = 0; i < expectedOutput.size(); i++) {
-            String shown = i < prompts.size() ? prompts.get(i).group(1) : expectedOutput.get(i);
+            String shown = prompt(i).map(prompt -> prompt.group(1)).orElse(expectedOutput.get(i));
             String expected = normalize(shown.replaceFirst("\\.\\.\\.$", ""));
             int index = rest.indexOf(expected);
             if (index < 0) {
