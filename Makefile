@@ -21,7 +21,7 @@ MOOSEFS   ?= newest
 LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-.PHONY: unit check test-affected host debian lint sanitize fuzz docs release
+.PHONY: unit check test-affected host debian lint sanitize fuzz docs readme release tools unit-tools
 .PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos replay simulate clean setup native FORCE
 
 help: ## List the available targets
@@ -29,20 +29,20 @@ help: ## List the available targets
 
 ##@ Everyday
 
-build: setup native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed)
+build: tools native $(HOME_DIR)/mfsha.aot ## Build everything into build/ (only what changed); installs nothing
 	@ln -sfn ../native/mfsha-guard ../native/mfsha-hook-client ../native/libmfsha-{synchronous,interposer}.so $(HOME_DIR)/
 
 demo: host build ## Demonstrate a failover in a MooseFS cluster on this machine (MOOSEFS=3, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Demo $(DEMO_ARGS)
 
-unit: native ## Run the tests that need neither root nor MooseFS; needs a JDK 25, Maven, gcc and Python, and installs nothing
+unit: unit-tools native ## Run the tests that need neither root nor MooseFS; installs nothing
 	@scripts/test unit
 
 test: debian host build ## Run the unit tests, short simulations, and a cluster test for each guarantee (root)
 	@scripts/setup --tests
 	@scripts/test regular
 
-lint: ## Format the code, and check it with Error Prone, NullAway and shellcheck
+lint: ## Format the code, check the rules of style, and run Error Prone, NullAway and shellcheck
 	@scripts/setup --analysis
 	@scripts/lint
 
@@ -72,7 +72,7 @@ sanitize: ## Test the interposer and the replication library with AddressSanitiz
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native check
 
-fuzz: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
+fuzz: setup build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds 1200 --save'
 	@scripts/setup --analysis
 	@$(MAKE) --no-print-directory -s -j 2 -C native fuzzers
 	@$(JAVA_ENV) $(MVN) -pl agent -am package -DskipTests dependency:copy@fuzzers >build/fuzzers/build.log 2>&1 \
@@ -80,7 +80,7 @@ fuzz: build ## Fuzz all parsers briefly, or for longer with FUZZ_ARGS='--seconds
 	@scripts/fuzz $(FUZZ_ARGS)
 
 SIMULATED = $(if $(filter recovery,$(MODEL)),moosefs,core)
-simulate: setup ## Simulate elections, or MODEL=recovery, with new seeds (SECONDS=600), or replay one seed (SEED=n)
+simulate: tools ## Simulate elections, or MODEL=recovery, with new seeds (SECONDS=600), or replay one seed (SEED=n)
 	@mkdir -p build
 	@$(JAVA_ENV) $(MVN) -pl $(SIMULATED) -am test-compile \
 	    >build/simulate.log 2>&1 || { grep -E 'ERROR' build/simulate.log | head -40 >&2; exit 1; }
@@ -114,11 +114,11 @@ containers: host deb ## Test takeovers in Docker, with the compose file, and in 
 	@scripts/setup --containers
 	@scripts/test containers
 
-demo-arm64: build ## Run the demo in an emulated arm64 machine (half an hour, root)
+demo-arm64: setup build ## Run the demo in an emulated arm64 machine (half an hour, root)
 	@scripts/setup --arm64
 	@scripts/emulate arm64
 
-demo-debian11: build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
+demo-debian11: setup build ## Run takeovers under load on the kernel and nftables of Debian 11, emulated (root)
 	@scripts/setup --debian11
 	@scripts/emulate debian11
 
@@ -134,15 +134,19 @@ bench: host build ## Run missing benchmark trials for at most ten minutes, then 
 
 ##@ Release
 
-deb: build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
+deb: setup build $(DEB) ## Build a Debian package with its own Java runtime: build/packages/mfsha_*.deb
 
-packages: build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
+packages: setup build ## Build the Debian package, an RPM for RHEL 9 and newer, and a tarball for any other Linux with systemd
 	@scripts/setup --packages
 	@packaging/build deb rpm tar
 
 docs: ## Build a searchable site from the documentation: build/site/index.html
 	@scripts/setup --docs
 	@scripts/docs
+
+readme: host build ## Regenerate the README's status and its pictures of the page from a lab cluster (root)
+	@scripts/setup --browser
+	@scripts/readme-samples
 
 release: setup ## Build the packages of the current commit from scratch, with checksums and an SBOM: build/release
 	@[ -z "$$(git status --porcelain)" ] || { echo "make release: commit or remove all changes first" >&2; exit 1; }
@@ -159,6 +163,12 @@ release: setup ## Build the packages of the current commit from scratch, with ch
 
 setup:
 	@scripts/setup
+
+tools:
+	@scripts/check-tools
+
+unit-tools:
+	@scripts/check-tools --unit
 
 # Reports a missing requirement of the lab before anything is installed or built.
 host:
