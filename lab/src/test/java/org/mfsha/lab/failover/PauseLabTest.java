@@ -23,6 +23,9 @@ class PauseLabTest extends SharedClusterTests {
     private static final Duration SHORT_PAUSE = Duration.ofSeconds(3);
     private static final String WITNESS = "w1";
 
+    /** The agent logs this for every suspension of mfsmaster, whether the guard or the agent has decided on it. */
+    private static final String SUSPENDED = "guard: suspended";
+
     /**
      * Several times the lease duration plus the detection time. Without a pause, the cluster would have reacted within
      * this time.
@@ -60,7 +63,7 @@ class PauseLabTest extends SharedClusterTests {
         assertThat(cluster.leader()).returns(leader, AgentStatus::node).returns(epoch, AgentStatus::epoch);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates())).containsExactly(leader);
         assertThat(cluster.log(leader).substring(logOffset))
-                .doesNotContain("expired because no quorum renewed it; suspending mfsmaster", "guard: suspended");
+                .doesNotContain("expired because no quorum renewed it; suspending mfsmaster", SUSPENDED);
     }
 
     @Test
@@ -98,11 +101,16 @@ class PauseLabTest extends SharedClusterTests {
         assertThat(again.node()).isEqualTo(leader);
         cluster.restoreSteadyState();
 
+        int offset = cluster.log(leader).length();
         cluster.lab().freeze(leader, ProcessSelector.AGENT);
         assertThat(cluster.awaitLeaderAbove(again.epoch()).node()).isEqualTo(standby);
         assertThat(ServingHosts.among(cluster.lab(), cluster.candidates()))
                 .as(Cluster.SAFETY_VIOLATION)
                 .containsExactly(standby);
+
+        // The other tests forbid this line, which proves something only if a suspension does log it.
+        cluster.lab().thaw(leader, ProcessSelector.AGENT);
+        cluster.awaitLog(leader, offset, SUSPENDED);
     }
 
     @Tag("long")
