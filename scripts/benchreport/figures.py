@@ -122,6 +122,14 @@ class Figures:
         """The speed of the sequential metadata job during registration."""
         return f"{registration.median_speed(self._data.cell(name), variant):.0f} %"
 
+    def pacing_slowdown(self):
+        """The range of the factors by which pacing prolongs the registration, over all cells with busy clients."""
+        busy = [cell for cell in self._data.of_kind("registration") if cell.parameters["activity"] != "idle"]
+        if not busy:
+            raise NoData
+        factors = [registration.slowdown(cell) for cell in busy]
+        return f"{min(factors):.1f} to {max(factors):.1f}"
+
     def trials(self, name):
         return str(len(self._data.cell(name).trials))
 
