@@ -36,6 +36,7 @@ public final class MasterProcess {
 
     private final Path directory;
     private final PinnedProcess process;
+    private volatile boolean killed;
     private volatile List<PinnedProcess> childProcesses = List.of();
 
     private MasterProcess(Path directory, PinnedProcess process) {
@@ -136,7 +137,13 @@ public final class MasterProcess {
             LOG.log(Level.WARNING, "could not kill a subprocess of the unmanaged mfsmaster: {0}", e.getMessage());
         } finally {
             process.kill();
+            killed = true;
         }
+    }
+
+    /** Returns whether {@link #kill} has succeeded. The process may not have exited yet. */
+    public boolean wasKilled() {
+        return killed;
     }
 
     /**

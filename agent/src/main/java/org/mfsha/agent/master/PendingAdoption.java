@@ -1,7 +1,6 @@
 package org.mfsha.agent.master;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -14,6 +13,7 @@ import java.util.Set;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
@@ -76,27 +76,29 @@ public record PendingAdoption(Path file) {
     /** Starts a thread that adds the missing addresses, and ends with the permit, when the cluster has a leader. */
     public void keepAddresses(ImportPermit permit) {
         if (exists()) {
-            Workers.startOptional("setup-addresses", Workers.Priority.NORMAL, () -> {
-                try {
-                    addMissingAddresses(permit);
-                } catch (IOException e) {
-                    throw new UncheckedIOException("could not add the addresses that " + file + " lists", e);
-                }
-            });
+            Workers.startOptional("setup-addresses", Workers.Priority.NORMAL, () -> addMissingAddresses(permit));
         }
     }
 
-    private void addMissingAddresses(ImportPermit permit) throws IOException, InterruptedException {
+    private void addMissingAddresses(ImportPermit permit) throws InterruptedException {
         List<AssignedAddress> previous = List.of();
+        String lastFailure = "";
         while (permit.isGranted()) {
-            synchronized (LOCK) {
-                List<AssignedAddress> current = Host.local().addresses();
-                for (AssignedAddress address : missing(addresses(), previous, current)) {
-                    assign(address);
-                    LOG.log(Level.INFO, "added the address {0}, which is needed until the adoption", address.text());
+            List<AssignedAddress> current = Host.local().addresses();
+            try {
+                synchronized (LOCK) {
+                    for (AssignedAddress address : missing(addresses(), previous, current)) {
+                        assign(address);
+                        LOG.log(Level.INFO, "added the address {0}, which {1} lists", address.text(), file);
+                    }
                 }
-                previous = current;
+            } catch (IOException e) {
+                if (!lastFailure.equals(Failures.message(e))) {
+                    lastFailure = Failures.message(e);
+                    LOG.log(Level.ERROR, "could not add the addresses in {0}; retrying: {1}", file, lastFailure);
+                }
             }
+            previous = current;
             Thread.sleep(INTERVAL);
         }
     }

@@ -181,7 +181,7 @@ class SetupLabTest {
         interrupt("m1", "before-enable");
         reboot("m1");
         assertServes();
-        System.out.println(shell("m1", INIT + " --yes"));
+        assertThat(shell("m1", INIT + " --yes")).contains("add the address", READY).doesNotContain("disable");
 
         shell("m1", "systemctl stop moosefs-master");
         awaitStatus("the mfsmaster that is to be adopted is not running");
@@ -197,6 +197,12 @@ class SetupLabTest {
         assertPlainMasterServes();
 
         shell("m1", INIT); // Waits until the other agents are reachable again.
+        shell("m1", "nft add table inet test; nft add chain inet test incoming '{ type filter hook input priority 0; }'");
+        shell("m1", "nft add rule inet test incoming tcp dport 9419 drop"); // The standby cannot drain the last entries.
+        assertThat(failure("mfsha adopt")).contains("it is still serving");
+        shell("m1", "nft delete table inet test; systemctl restart moosefs-master");
+        assertPlainMasterServes();
+
         assertThat(shell("m1", "mfsha adopt")).containsSubsequence("Replacing", "this node is the leader");
         hosts.awaitSteadyState();
         reboot("m1");
@@ -231,6 +237,8 @@ class SetupLabTest {
     private void failToWriteConfiguration(String host) throws Exception {
         shell(host, "mount --bind /etc/mfs/mfsha.cfg /etc/mfs/mfsha.cfg");
         assertThat(failure(INIT + " --yes")).contains(host + ": could not write /etc/mfs/mfsha.cfg");
+        assertThat(shell(host, "ls /etc/mfs; systemctl is-enabled moosefs-master"))
+                .doesNotContain("mfsha.key", "awaiting-adoption");
         shell(host, "umount /etc/mfs/mfsha.cfg");
     }
 

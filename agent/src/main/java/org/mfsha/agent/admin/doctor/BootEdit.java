@@ -15,7 +15,7 @@ import org.mfsha.agent.master.PendingAdoption;
  * Describes how the operator must edit the boot configuration of the master's host before the virtual IP may move.
  *
  * @param files the network configuration files that contain the virtual IP
- * @param newAddress the host's address that {@code mfsha init} has added, if no such file contains it yet
+ * @param newAddress the host's new address, which {@code mfsha init} has recorded, if no such file contains it yet
  */
 public record BootEdit(Inet4Address virtualIp, List<Path> files, Optional<AssignedAddress> newAddress) {
     /** Returns the instructions for this host, or empty if its boot configuration needs no edit. */

@@ -2,6 +2,7 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -45,6 +46,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
 public final class HostSetup implements SetupHost {
     static final Path DROP_IN = Path.of("/etc/systemd/system/moosefs-master.service.d/mfsha.conf");
     private static final String MASTER_UNIT = "moosefs-master";
+    private static final String REMEDY = "; fix the cause, and run the command again as root";
 
     private final NewNode node;
     private final Config config;
@@ -150,7 +152,7 @@ public final class HostSetup implements SetupHost {
 
     private void planAdoption() throws SetupException {
         PendingAdoption pending = PendingAdoption.of(config);
-        Optional<AssignedAddress> own = missingOwnAddress();
+        Optional<AssignedAddress> own = ownAddress().filter(address -> !Host.local().hasAddress(address.address()));
         if (!awaitsAdoption() && own.isPresent()) {
             throw new SetupException("this host does not have the address " + own.get().cidr() + ", and no mfsmaster"
                     + " awaits `mfsha adopt`: start mfsmaster, or add the address now and in the boot configuration");
@@ -161,22 +163,32 @@ public final class HostSetup implements SetupHost {
         }
     }
 
-    private Optional<AssignedAddress> missingOwnAddress() {
-        return config.virtualIp().flatMap(virtualIp -> virtualIp
+    private Optional<AssignedAddress> ownAddress() {
+        return config.virtualIp().filter(virtualIp -> !virtualIp.isRouted()).flatMap(virtualIp -> virtualIp
                 .addressInSubnet(config.cluster().self())
-                .filter(own -> !virtualIp.isRouted() && !Host.local().hasAddress(own))
                 .map(own -> new AssignedAddress(virtualIp.interfaceName(), own, virtualIp.prefixLength())));
     }
 
     /** A routed virtual IP is left to the operator, because no ARP probe can show that it is unused. */
-    private List<AssignedAddress> neededAddresses() {
+    private List<AssignedAddress> neededAddresses() throws IOException {
         Stream<AssignedAddress> virtualIps = config.virtualIps().stream()
                 .filter(each -> !each.isRouted() && Host.local().hasInterface(each.interfaceName()))
                 .map(each -> new AssignedAddress(each.interfaceName(), each.address(), each.prefixLength()));
-        return Stream.concat(virtualIps, missingOwnAddress().stream()).toList();
+        Optional<AssignedAddress> own = ownAddress();
+        boolean isNew = own.isPresent() && isNew(own.get().address());
+        return (isNew ? Stream.concat(virtualIps, own.stream()) : virtualIps).toList();
     }
 
-    private void planAddresses() {
+    /** Returns whether the host lacks its own address, or would get only the virtual IP at its next boot. */
+    private boolean isNew(Inet4Address own) throws IOException {
+        return !Host.local().hasAddress(own) || (hasVirtualIpAtBoot() && BootEdit.filesWith(own).isEmpty());
+    }
+
+    private boolean hasVirtualIpAtBoot() throws IOException {
+        return !BootEdit.filesWith(config.virtualIpAddresses().getFirst()).isEmpty();
+    }
+
+    private void planAddresses() throws IOException {
         for (AssignedAddress address : neededAddresses()) {
             if (awaitsAdoption() && !Host.local().hasAddress(address.address())) {
                 plan("add the address " + address.cidr() + " to " + address.interfaceName(), () -> {
@@ -214,7 +226,7 @@ public final class HostSetup implements SetupHost {
     /** MooseFS's package enables and starts its service, which fails on a host without metadata. */
     private void planMasterUnit() throws IOException, InterruptedException {
         if (hasReplica() && !masterRuns && hasMasterUnit()
-                && Programs.property(MASTER_UNIT, "UnitFileState").equals("enabled")
+                && Programs.succeeds("systemctl", "is-enabled", MASTER_UNIT)
                 && !Programs.property(MASTER_UNIT, "ActiveState").equals("active")) {
             plan("disable the service " + MASTER_UNIT, () -> {
                 log.add(SetupLog.Kind.DISABLED, MASTER_UNIT);
@@ -258,7 +270,6 @@ public final class HostSetup implements SetupHost {
 
     /** Makes the planned changes, and returns the doctor's findings if the agent has never been started. */
     public List<Problem> prepare() throws SetupException, ConfigException, InterruptedException {
-        String step = "lock " + data;
         try {
             ProtectedPaths.createDirectories(data);
             try (Closeable _ = NodeLeave.excludeOtherRuns(data)) {
@@ -266,17 +277,31 @@ public final class HostSetup implements SetupHost {
                     throw new SetupException("another command has changed " + file + ": run this command again");
                 }
                 for (Change change : changes) {
-                    step = change.description();
-                    change.action().run();
+                    make(change);
                 }
             }
-        } catch (IOException | KeyException e) {
-            throw new SetupException("could not " + step + ": " + Failures.message(e)
-                    + "; fix the cause, and run the command again as root", e);
+        } catch (IOException e) {
+            throw new SetupException("could not use " + data + ": " + Failures.message(e) + REMEDY, e);
         }
         return node.unwritten().isEmpty() && hasStarted()
                 ? List.of()
                 : DoctorReport.of(HostChecks.afterSetup(new ConfigReader().read(file))).findings();
+    }
+
+    private void make(Change change) throws SetupException, InterruptedException {
+        try {
+            change.action().run();
+        } catch (IOException | KeyException e) {
+            List<String> lines = new ArrayList<>();
+            lines.add("could not " + change.description() + ": " + Failures.message(e) + REMEDY);
+            if (!NewNode.isConfigured(file) && !hasStarted()) { // `mfsha leave` would need the configuration.
+                var undo = new SetupUndo(config, log, SetupUndo.Scope.ALL, lines::add);
+                undo.deleteFiles();
+                undo.revertSettings();
+                undo.withdrawImport();
+            }
+            throw new SetupException(String.join("\n", lines), e);
+        }
     }
 
     @Override
@@ -337,7 +362,7 @@ public final class HostSetup implements SetupHost {
             facts.put(Fact.HAS_METADATA, installation.hasMetadata());
             facts.put(Fact.OUTDATED_METADATA, installation.isMarked());
             facts.put(Fact.ADOPTION_PENDING, first && PendingAdoption.of(config).exists());
-            facts.put(Fact.VIRTUAL_IP_AT_BOOT, !BootEdit.filesWith(config.virtualIpAddresses().getFirst()).isEmpty());
+            facts.put(Fact.VIRTUAL_IP_AT_BOOT, hasVirtualIpAtBoot());
             facts.put(Fact.OLD_DROP_IN, hasMasterUnit() && Files.exists(DROP_IN)
                     && !Files.readString(DROP_IN).contains(PendingAdoption.NAME));
         }

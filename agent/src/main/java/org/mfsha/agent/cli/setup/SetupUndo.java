@@ -10,7 +10,9 @@ import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Host.AssignedAddress;
+import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.net.TcpConnections;
 
@@ -71,6 +73,16 @@ record SetupUndo(Config config, SetupLog log, Scope scope, Consumer<String> outp
                     output.accept("Deleted " + file + ", which the setup had created.");
                 }
             }
+        } catch (IOException e) {
+            warn(e);
+        }
+    }
+
+    /** Deletes the files that precede the configuration of a first node. */
+    void withdrawImport() {
+        try {
+            ImportPermit.of(config).withdraw();
+            PendingAdoption.of(config).delete();
         } catch (IOException e) {
             warn(e);
         }

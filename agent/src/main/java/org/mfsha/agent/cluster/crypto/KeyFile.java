@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -127,6 +128,9 @@ public final class KeyFile {
 
     private static void write(Path file, String lines) throws KeyException {
         try {
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) { // The attempt would delete an operator's FILE.new.
+                throw new FileAlreadyExistsException(file.toString());
+            }
             DurableFile.createAtomically(file, DurableFile.OWNER_ONLY, content(lines));
         } catch (FileAlreadyExistsException e) {
             String remedy = " and is not overwritten, because nodes that use the old "

@@ -152,8 +152,8 @@ public final class UnmanagedMaster {
     }
 
     /**
-     * Keeps systemd from starting another mfsmaster, and then replaces the given one. If that fails and an mfsmaster
-     * still runs, the adoption is pending again.
+     * Keeps systemd from starting another mfsmaster, and then replaces the given one. If that fails before the
+     * kill, the adoption is pending again. After the kill, only the standby is certain to have all entries.
      */
     public <T> T replace(MasterProcess source, Replacement<T> replacement) throws IOException, InterruptedException {
         if (!pending.exists()) {
@@ -161,14 +161,13 @@ public final class UnmanagedMaster {
         }
         List<AssignedAddress> addresses = pending.addresses();
         pending.delete();
-        if (!source.isAlive()) { // systemd may already be starting its successor.
-            pending.write(addresses);
-            throw new IOException("the unmanaged mfsmaster has stopped: start it, and try again");
-        }
         try {
+            if (!source.isAlive()) { // systemd may already be starting its successor.
+                throw new IOException("the unmanaged mfsmaster has stopped: start it, and try again");
+            }
             return replacement.run();
-        } catch (IOException | RuntimeException e) {
-            if (isRunning()) {
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            if (!source.wasKilled()) {
                 pending.write(addresses);
             }
             throw e;
