@@ -173,7 +173,10 @@ public final class Cli {
             e.printStackTrace(command.getErr());
             command.getErr().println(name + ": internal error; please report the stack trace above as a bug");
         } else {
-            Failures.message(e).lines().forEach(text -> command.getErr().println(name + ": " + Printable.lines(text)));
+            for (String line : Failures.message(e).lines().toList()) {
+                // An indented line continues the previous one, and may be a command that the operator will copy.
+                command.getErr().println((line.startsWith("  ") ? "" : name + ": ") + Printable.lines(line));
+            }
         }
         return switch (e) {
             case CommandException failure -> failure.exitStatus();
