@@ -17,7 +17,7 @@ public final class MountSource {
      * version of FUSE (mfsmount.c, make_fsname; 3.0.117 and 4.59.2).
      */
     private static final Pattern MOOSEFS =
-            Pattern.compile("\\d+ \\d+ (\\d+:\\d+) .* - (?:fuse\\.mfs |fuse mfs(?:#|\\\\043))([^: ]+):.*");
+            Pattern.compile("\\d+ \\d+ (\\d+:\\d+) .* - (?:fuse\\.mfs |fuse\\S* mfs(?:#|\\\\043))([^: ]+):.*");
 
     private MountSource() {}
 

@@ -15,7 +15,7 @@ final class MountSourceTest {
             "20 1 8:51 / / rw shared:1 - ext4 /dev/sdd3 rw",
             "21 20 0:50 / /mnt/mfs rw shared:2 - autofs systemd-1 rw",
             "22 21 0:51 / /mnt/mfs rw shared:3 - fuse mfs#mfsmaster:9421 rw,allow_other",
-            "23 20 0:52 / /mnt/a\\040b rw - fuse mfs\\04310.77.0.100:9421/sub rw",
+            "23 20 0:52 / /mnt/a\\040b rw - fuse.mfsmount mfs\\04310.77.0.100:9421/sub rw",
             "24 20 0:300 / /mnt/c rw - fuse.mfs other:9521 rw",
             "25 20 0:53 / /mnt/meta rw - fuse mfsmeta#mfsmaster:9421 rw",
             "26 20 0:54 / /mnt/nfs rw - nfs4 mfsmaster:/export rw");
