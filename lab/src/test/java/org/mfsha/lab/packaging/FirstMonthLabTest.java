@@ -117,6 +117,9 @@ class FirstMonthLabTest {
 
         run(QUICK_START, QUICK_START.steps("Test a failover", Hosts.TRIO));
         assertThat(shell("m3", "ls -A /mnt/mfs").lines()).containsExactly("app", "existing");
+        assertThat(runner.takeNewErrors("m1").lines())
+                .as("only a subprocess of the killed mfsmaster may report an error")
+                .allMatch(line -> line.contains("background data writer - HUP/ERR detected on data pipe"));
 
         makeMountsAndServicesWait();
         run(SETUP_OPTIONS, SETUP_OPTIONS.steps("Enable fsync on the chunkservers", Hosts.TRIO));

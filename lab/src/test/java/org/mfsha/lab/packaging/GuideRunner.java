@@ -84,12 +84,17 @@ final class GuideRunner {
             do {
                 alarms = hosts.machine(host).run("bash", "-c", LIST_ALARMS);
             } while (!alarms.isEmpty() && System.nanoTime() - deadline < 0);
-            alarms += hosts.machine(host).run("bash", "-c", LIST_NEW_ERRORS);
+            alarms += takeNewErrors(host);
             if (!alarms.isEmpty()) {
                 found.add(host + " after \"" + chapter + "\":\n" + alarms);
             }
         }
         return found;
+    }
+
+    /** Returns the errors that a host has logged since they were last checked. */
+    String takeNewErrors(String host) throws IOException, InterruptedException {
+        return hosts.machine(host).run("bash", "-c", LIST_NEW_ERRORS);
     }
 
     /** Runs a step on all of its hosts concurrently, and returns the deviations from the guide. */
