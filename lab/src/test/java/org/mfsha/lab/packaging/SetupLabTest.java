@@ -198,7 +198,7 @@ class SetupLabTest {
 
         shell("m1", INIT); // Waits until the other agents are reachable again.
         shell("m1", "nft add table inet test; nft add chain inet test incoming '{ type filter hook input priority 0; }'");
-        shell("m1", "nft add rule inet test incoming tcp dport 9419 drop"); // The standby cannot drain the last entries.
+        shell("m1", "nft add rule inet test incoming tcp dport 9419 drop"); // This makes the drain fail.
         assertThat(failure("mfsha adopt")).contains("it is still serving");
         shell("m1", "nft delete table inet test; systemctl restart moosefs-master");
         assertPlainMasterServes();

@@ -28,7 +28,8 @@ import org.mfsha.core.NodeKind;
  */
 public final class SetupReport {
     static final String INCOMPLETE =
-            "\nThe setup is incomplete. Repeat this command to continue it, or run `mfsha leave` on each host to undo it";
+            "\nThe setup is incomplete. Repeat this command to continue it,"
+                    + " or run `mfsha leave` on each host to undo it";
 
     private SetupReport() {}
 
