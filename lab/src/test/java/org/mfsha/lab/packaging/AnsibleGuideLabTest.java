@@ -64,20 +64,24 @@ class AnsibleGuideLabTest {
         assertThat(lastTask(follow("2. Prepare the cluster")))
                 .contains("[boot-config] on m1:", "[single-copy] on m1, m2:", "has not been adopted");
         shell("m1", "systemctl is-active moosefs-master");
-        assertThat(attempt("w1", "ansible-playbook -i ansible/inventory.yml ansible/site.yml")
-                        .output())
-                .contains("Ansible reaches m1 at the virtual IP");
 
         follow("3. Change the address of the master's host");
         assertThat(lastTask(follow("4. Adopt the running mfsmaster")))
-                .contains("/var/lib/mfsha/archive", "[service-before-mount] on m1: app.service")
+                .contains("Change your backup jobs", "[service-before-mount] on m1: app.service")
                 .contains("change the type moosefs to fuse.mfsmount, and add the options " + OPTIONS)
                 .doesNotContain("[boot-config]", "[config-problem]", "[check-failed]", "has not been adopted");
         assertThat(attempt("m2", "systemctl is-enabled moosefs-master").output())
                 .endsWith("disabled");
 
+        refuseConnectionToVirtualIp();
         applyRemedies();
         bootWithoutLeader();
+    }
+
+    private void refuseConnectionToVirtualIp() throws Exception {
+        String run = "cd ansible; rm host_vars/m1.yml; ansible-playbook -i inventory.yml site.yml";
+
+        assertThat(lastTask(attempt("w1", run).output())).contains("Ansible reaches m1 at the virtual IP");
     }
 
     private void startSite(Path directory) throws Exception {
