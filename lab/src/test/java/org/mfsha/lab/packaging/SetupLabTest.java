@@ -212,6 +212,45 @@ class SetupLabTest {
         assertServes();
     }
 
+    @Test
+    void mistakesBeforeTheAdoptionDoNotChangeWhichMetadataIsServed() throws Exception {
+        install("w1");
+        shell("m2", "cd /usr/share/doc/moosefs-master/examples; cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");
+        assertThat(shell("m2", "! mfsha init w1 --witness m1@10.77.0.100 --virtual-ip 10.77.0.101 --yes"))
+                .contains("m2: a master serves at the name mfsmaster");
+        shell("m1", printedEdit(shell("m1", INIT + " --yes")));
+
+        assertThat(shell("m1", "systemctl stop mfsha; cp -p /etc/mfs/mfsha.key /root/; dpkg --purge mfsha"))
+                .contains("before this host reboots");
+        PackageFile.restoreCache(hosts.machine("m1"));
+        install("m1");
+        restartMaster("cp -p metadata.mfs /root/");
+        shell("m1", "mv /var/lib/mfsha /root/; mv /root/mfsha.key /etc/mfs/; " + INIT + " --yes");
+        assertThat(failure("mfsha leave --master --force --yes")).contains("no restorable data");
+
+        // Without a client, MooseFS 3 writes no entry that would differ from those that the restore has undone.
+        shell("w1", "cd /mnt/mfs; mv existing renamed; mkdir $(seq 50); cd /; umount /mnt/mfs");
+        restartMaster("cp -p /root/metadata.mfs .");
+        Pattern conflict = Pattern.compile("restored older metadata|differs between");
+        Await.until(
+                "the agent to reject the changelogs",
+                Hosts.TIMEOUT,
+                () -> conflict.matcher(shell("m1", "mfsha status || true")).find());
+        assertThat(failure("mfsha adopt")).contains("not ready");
+
+        restartMaster("mv changelog.*.mfs /root/");
+        shell("m1", INIT + " && mfsha adopt");
+        hosts.awaitSteadyState();
+        shell("m1", "mfsha leave --master --yes");
+        assertThat(shell("w1", "mfsmount /mnt/mfs >/dev/null 2>&1; ls /mnt/mfs")).isEqualTo("existing");
+    }
+
+    /** Runs a script in the data directory of the plain mfsmaster while that is stopped. */
+    private void restartMaster(String script) throws Exception {
+        shell("m1", "systemctl stop moosefs-master; cd /var/lib/mfs; " + script + "; systemctl start moosefs-master");
+        Await.until("mfsmaster to listen", Hosts.TIMEOUT, () -> shell("m1", "ss -ltn").contains(":9421"));
+    }
+
     private void install(String host) throws Exception {
         shell(host, "dpkg --install /root/mfsha_*.deb");
     }

@@ -64,7 +64,7 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
                 long end = QuarantineMarker.read(replicaDir)
                         .map(QuarantineMarker::fromVersion)
                         .orElse(Long.MAX_VALUE);
-                if (end > 0) {
+                if (end > 0 && !isRetiredBeforeAdoption(replicaDir, archive.root())) {
                     List<Path> leaderLogs = LeaderLogFiles.of(dataPath, ReplicaDirStore.readLineage(replicaDir));
                     Timeline found = readsEntries && !replicaDir.startsWith(archive.root())
                             ? readIntact(replicaDir, leaderLogs, end, problems)
@@ -77,6 +77,12 @@ public record Catalogue(Path root, List<Segment> segments, List<Branch> branches
             }
         }
         return new Catalogue(archive.root(), segments, branches, problems);
+    }
+
+    /** Each restart of the agent or of the unmanaged mfsmaster leaves such a replica, which is no sign of damage. */
+    private static boolean isRetiredBeforeAdoption(Path replicaDir, Path archiveRoot) throws IOException {
+        return replicaDir.startsWith(archiveRoot)
+                && ReplicaDirStore.readLineage(replicaDir).records().isEmpty();
     }
 
     private static Timeline readIntact(Path replicaDir, List<Path> leaderLogs, long end, List<String> problems)

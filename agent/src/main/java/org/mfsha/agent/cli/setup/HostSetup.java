@@ -3,6 +3,7 @@ package org.mfsha.agent.cli.setup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -36,6 +37,7 @@ import org.mfsha.agent.master.PendingAdoption;
 import org.mfsha.agent.storage.ProtectedPaths;
 import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**
@@ -350,6 +352,16 @@ public final class HostSetup implements SetupHost {
                 .toString();
     }
 
+    /** The name mfsmaster belongs only to the first file system of a host. */
+    private boolean isMasterNameServed() throws IOException {
+        int port = config.master().ports().clients();
+        return hasMasterUnit()
+                && HostNetwork.ofThisHost()
+                        .resolveMasterHost()
+                        .filter(address -> MasterProbe.acceptsConnections(new InetSocketAddress(address, port)))
+                        .isPresent();
+    }
+
     private Set<Fact> facts() throws IOException {
         Map<Fact, Boolean> facts = new EnumMap<>(Fact.class);
         facts.put(Fact.FIRST, first);
@@ -359,6 +371,7 @@ public final class HostSetup implements SetupHost {
         if (hasReplica()) {
             var installation = new OutdatedInstallation(config.master().dataPath());
             facts.put(Fact.MASTER_RUNS, masterRuns);
+            facts.put(Fact.NAME_IS_SERVED, first && !masterRuns && isMasterNameServed());
             facts.put(Fact.HAS_METADATA, installation.hasMetadata());
             facts.put(Fact.OUTDATED_METADATA, installation.isMarked());
             facts.put(Fact.ADOPTION_PENDING, first && PendingAdoption.of(config).exists());

@@ -22,6 +22,8 @@ final class SetupRules {
         /** DATA_PATH has the state of an agent that this setup has not started, or that has seen a leader. */
         OLD_STATE,
         MASTER_RUNS,
+        /** A master accepts connections at the name that the clients of this file system use by default. */
+        NAME_IS_SERVED,
         HAS_METADATA,
         OUTDATED_METADATA,
         ADOPTION_PENDING,
@@ -54,6 +56,11 @@ final class SetupRules {
         } else if (!first && facts.contains(Fact.HAS_METADATA)) {
             found.add(installation + " has MooseFS metadata: if it is the current metadata, run `mfsha init` on that"
                     + " host; otherwise move metadata.mfs*, changelog.*.mfs and outdated-* to another directory");
+        }
+        if (first && !runs && facts.contains(Fact.NAME_IS_SERVED)) {
+            found.add("a master serves at the name mfsmaster, but not from " + installation + " on this host: run"
+                    + " `mfsha init` on its host. To set up a separate file system, see "
+                    + Guide.OPERATIONS.section("Set up a cluster without ssh"));
         }
         if (first && facts.contains(Fact.OUTDATED_METADATA)) {
             found.add("the metadata in " + installation + " is outdated, because a cluster has served since it was"

@@ -249,8 +249,10 @@ public final class ReplicaBuilder {
      *
      * @param master the address of its metalogger port
      * @param installation its data directory
+     * @param check runs after the download
      */
-    Standby fromUnmanagedMaster(InetSocketAddress master, Path installation) throws IOException, InterruptedException {
+    Standby fromUnmanagedMaster(InetSocketAddress master, Path installation, DownloadCheck check)
+            throws IOException, InterruptedException {
         Path download = store.runDirectory().resolve("download");
         clearDirectory(download);
         Route route = Route.to(master);
@@ -261,9 +263,16 @@ public final class ReplicaBuilder {
                     + "the save at the next full hour, or restart it once");
         }
         requireSameMetadata(checkpoint, installation, master);
-        Standby standby = assembleAndLoad(ReplicaDirSource.scan(download), Lineage.EMPTY, OptionalLong.empty());
+        ReplicaDirSource source = ReplicaDirSource.scan(download);
+        check.verify(source);
+        Standby standby = assembleAndLoad(source, Lineage.EMPTY, OptionalLong.empty());
         clearDirectory(download);
         return standby;
+    }
+
+    /** Rejects downloaded files that must not be loaded. */
+    interface DownloadCheck {
+        void verify(ReplicaDirSource files) throws IOException;
     }
 
     private CheckpointDownload.Result download(Path directory, Route master) throws IOException {

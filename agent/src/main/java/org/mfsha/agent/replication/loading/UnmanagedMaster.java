@@ -6,6 +6,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
@@ -21,6 +22,9 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.ReplicaDirAssembler;
+import org.mfsha.moosefs.files.ReplicaDirSource;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
  * Tracks the unmanaged mfsmaster: an mfsmaster that was already serving on this host before mfsha was set up. It must
@@ -32,6 +36,7 @@ import org.mfsha.moosefs.config.MasterConfigFile;
  */
 public final class UnmanagedMaster {
     private static final Logger LOG = System.getLogger(UnmanagedMaster.class.getName());
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
 
     private final MasterConfig config;
     private final boolean requiresApproval;
@@ -227,17 +232,42 @@ public final class UnmanagedMaster {
 
     /** Builds a replica from the unmanaged mfsmaster and starts a standby on it. */
     Standby buildReplica(ReplicaBuilder builder, MasterProcess running) throws IOException, InterruptedException {
-        Standby standby = builder.fromUnmanagedMaster(metaloggerAddress(), running.directory());
+        Standby standby = builder.fromUnmanagedMaster(
+                metaloggerAddress(), running.directory(), files -> requireServedHistory(running, files));
         adoptionTarget = Optional.of(new AdoptionTarget(standby, running));
         return standby;
     }
 
+    /**
+     * Fails if the files have entries that mfsmaster has not applied. Without {@code -a}, it ignores its changelogs at
+     * the start, but still offers them for download (metadata.c, meta_loadall). After the operator has restored older
+     * metadata, a standby would therefore repeat the changes that the restore has undone.
+     */
+    private void requireServedHistory(MasterProcess running, ReplicaDirSource files) throws IOException {
+        if (running.portMismatch(config.ports()).isPresent()) {
+            return; // That is reported as a problem, and prevents the adoption.
+        }
+        InetSocketAddress clients = listenAddress(MasterConfigFile.CLIENTS_HOST, config.ports().clients());
+        long served;
+        try (MasterProbe probe = MasterProbe.connect(clients, PROBE_TIMEOUT)) {
+            served = probe.info().metaVersion();
+        }
+        long logged = ReplicaDirAssembler.extentOf(files).nextVersion();
+        if (logged > served) {
+            throw new IOException("the changelogs in " + running.directory() + " reach version " + logged
+                    + ", but mfsmaster serves version " + served + ". If you have restored older metadata on purpose,"
+                    + " stop mfsmaster, move changelog.*.mfs to another directory, and start it again");
+        }
+    }
+
     /** Returns the address of the unmanaged mfsmaster's metalogger port. */
     public InetSocketAddress metaloggerAddress() throws IOException {
-        MasterConfigFile file = MasterConfigFile.read(config.cfg());
-        String host = file.value(MasterConfigFile.METALOGGERS_HOST).orElse("*");
-        return new InetSocketAddress(
-                host.equals("*") ? "127.0.0.1" : host, config.ports().metaloggers());
+        return listenAddress(MasterConfigFile.METALOGGERS_HOST, config.ports().metaloggers());
+    }
+
+    private InetSocketAddress listenAddress(String hostKey, int port) throws IOException {
+        String host = MasterConfigFile.read(config.cfg()).value(hostKey).orElse("*");
+        return new InetSocketAddress(host.equals("*") ? "127.0.0.1" : host, port);
     }
 
     /**

@@ -29,6 +29,7 @@ import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.ReplicaDirStore;
 import org.mfsha.agent.storage.VoterStateFile;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ReplicaDir;
 
 /** Interrupts {@code mfsha leave --master} at each step. The files and the restore are real, and systemd is not. */
@@ -145,6 +146,19 @@ final class NodeLeaveIT {
     void secondRunCompletesAfterAnInterruptionBetweenTheExportAndTheCommit() throws Exception {
         leaveUntil("systemctl disable");
         Files.move(Path.of(file + ".leaving-as-master"), file);
+
+        leave(false);
+        assertPlainMasterServes();
+    }
+
+    @Test
+    void replicaFromBeforeTheAdoptionIsNoObstacle() throws Exception {
+        Path data = config.local().dataPath();
+        var store = new ReplicaDirStore(data, files.launcher().ownership());
+        Path retired = Files.createDirectories(data.resolve("archive/000000-20260101-000000-replaced"));
+        Files.copy(replica.checkpoint(), retired.resolve(ReplicaDir.CHECKPOINT_NAME));
+        store.saveLineage(retired, Lineage.EMPTY);
+        assertThat(ReplicaDirStore.isComplete(retired)).isTrue();
 
         leave(false);
         assertPlainMasterServes();

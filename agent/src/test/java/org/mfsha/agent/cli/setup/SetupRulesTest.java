@@ -36,6 +36,8 @@ final class SetupRulesTest {
         "HAS_METADATA, has MooseFS metadata",
         "VIRTUAL_IP_AT_BOOT, assigns the virtual IP",
         "FIRST HAS_METADATA VIRTUAL_IP_AT_BOOT, or start mfsmaster",
+        "FIRST NAME_IS_SERVED, on its host",
+        "FIRST NAME_IS_SERVED HAS_METADATA, on its host",
         "FIRST OUTDATED_METADATA, is outdated",
         "FIRST ADOPTION_PENDING VIRTUAL_IP_AT_BOOT, is not running",
         "FIRST MASTER_RUNS OLD_DROP_IN, earlier release"
