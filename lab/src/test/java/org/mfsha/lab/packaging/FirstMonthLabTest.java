@@ -162,6 +162,7 @@ class FirstMonthLabTest {
 
         assertThat(shell("m1", "cat /var/lib/mfsha/peer-sessions")).containsPattern("m2 \\d{13}");
         hosts.awaitReboot("m2", REINSTALL);
+        runner.acceptFindings("single-copy"); // The chunks of m2 are lost too.
         run(
                 TROUBLESHOOTING,
                 TROUBLESHOOTING.section("Replace the node").getFirst().steps(Hosts.TRIO));
