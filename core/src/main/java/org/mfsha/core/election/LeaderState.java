@@ -277,8 +277,8 @@ record LeaderState(
 
     /**
      * Returns this leadership under a higher epoch, with no pause. During the campaign, renewals in the old epoch set
-     * the flag that requests an epoch bump. The flag is cleared if the membership has changed; otherwise it
-     * occasionally causes one extra epoch bump.
+     * the flag that requests an epoch bump. The flag is cleared, or each slow campaign would cause another one. A voter
+     * that has promised a still higher epoch sets it again when it denies the next renewal.
      */
     LeaderState withEpochBump(Lineage newLineage, MemberSet next, Lease newLease) {
         if (newLineage.epoch() <= epoch()) {
@@ -292,7 +292,7 @@ record LeaderState(
                 stage,
                 suspended,
                 newLease,
-                needsEpochBump && next.equals(memberSet),
+                false,
                 Optional.empty(),
                 peers,
                 progress.afterEpochBump(),

@@ -67,6 +67,24 @@ final class LeadershipTest {
         assertThat(a.view().lineage().last().map(EpochRecord::firstVersion)).contains(EpochRecord.SAME_LOG);
     }
 
+    /** With slow disks, every vote takes longer than the interval between two renewals. */
+    @Test
+    void slowEpochBumpIsRepeatedOnlyIfAVoterStillDeniesTheLease() {
+        ScriptedNode a = ScriptedNode.servingA().on(new Event.LocalStatusChanged(cold(1, 200)));
+        a.advanceClock(10).receive(W, new LeaseDenied(1, 5));
+        Lineage accepted = a.view().lineage();
+        a.promisedBy(W, 6, true, 1, 100, accepted, ReplicaStatus.EMPTY);
+        assertThat(a.runFor(110).sent(Renew.class)).isNotEmpty();
+        a.promisedBy(W, 6, false, 1, 100, accepted, ReplicaStatus.EMPTY);
+
+        assertThat(a.receive(W, new Grant(6, 1, 6, ReplicaStatus.EMPTY)).sent(Propose.class))
+                .isEmpty();
+        assertThat(a.view().leaderEpoch()).isEqualTo(6);
+        assertThat(a.runFor(200).sent(Propose.class)).isEmpty();
+
+        assertThat(a.receive(B, new LeaseDenied(6, 7)).sent(Propose.class)).isNotEmpty();
+    }
+
     /** Node a is deposed while it campaigns for an epoch bump, and the campaign continues. */
     @Test
     void pendingEpochBumpDoesNotCarryOverToNextLeadership() {
