@@ -123,10 +123,14 @@ final class ProblemCollector {
     }
 
     private static Problem unreachable(String node, boolean isAlone) {
+        String firstStep = isAlone
+                ? "no other node answers, so check this host's own network first with `ip -brief address`. The others"
+                        + " may still be serving. Then "
+                : "";
         return ProblemId.NODE_UNREACHABLE.problem(
                 node,
                 node + " is not reachable",
-                (isAlone ? "no other node answers, so check this host's own network first. Then " : "") + "ping "
+                firstStep + "ping "
                         + node + ". If it answers, run `systemctl status mfsha` there, and check that AGENT_PORT is"
                         + " open in all firewalls. Otherwise check its power and its network");
     }

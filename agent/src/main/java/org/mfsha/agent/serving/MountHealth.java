@@ -107,6 +107,7 @@ final class MountHealth {
                         oneHost ? peers.getFirst().host() : Problem.CLUSTER,
                         "mfsmaster refuses " + (all ? "all mounts: " : peers.size() == 1 ? "the mount " : "the mounts ")
                                 + PeerCounts.firstOf(peers.stream().map(UnavailablePeer::name), mounts.refused()),
-                        "correct mfsexports.cfg and run `mfsha apply`, or unmount them if this is intended");
+                        "correct mfsexports.cfg on any candidate and run `mfsha apply` there, or unmount them if this"
+ + " is intended");
     }
 }

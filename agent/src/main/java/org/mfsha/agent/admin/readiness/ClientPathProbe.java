@@ -140,7 +140,8 @@ public final class ClientPathProbe {
                             : ProblemId.CLIENT_PATH.local(
                                     "the leader cannot connect to " + name + " (" + Failures.message(e)
                                             + "), and clients probably could not either",
-                                    "open the port in the firewall for clients and for the other candidates"));
+                                    "run `nft list ruleset` on that node, and open the port in the firewall for"
+ + " clients and for the other candidates"));
         }
     }
 
