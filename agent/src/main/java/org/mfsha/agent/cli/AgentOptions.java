@@ -60,7 +60,7 @@ final class AgentOptions {
      * would lose through a planned change, such as the restart of a node.
      */
     RiskRule risks() throws CommandException {
-        return risks(request(Api.STATUS, Api.THIS_RELEASE, STATUS_TIMEOUT));
+        return risks(request(Api.STATUS, Api.EMPTY, STATUS_TIMEOUT));
     }
 
     /**

@@ -149,7 +149,9 @@ public final class Cli {
     }
 
     private static List<Object> commands(Daemon daemon) {
-        return Stream.concat(entries(daemon).stream().map(Entry::command), Stream.of(new WarmUpCommand(daemon), new SetupSessionCommand()))
+        return Stream.concat(
+                        entries(daemon).stream().map(Entry::command),
+                        Stream.of(new WarmUpCommand(daemon), new SetupSessionCommand()))
                 .toList();
     }
 

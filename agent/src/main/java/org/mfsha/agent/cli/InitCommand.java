@@ -119,13 +119,15 @@ final class InitCommand extends BaseCommand {
         HostNetwork network = HostNetwork.ofThisHost();
         InitOptions given = options(candidates);
         HostSetup setup = HostSetup.ofFirstNode(
-                setupOptions.configFile(), ClusterInit.settings(network, yes ? given : promptForMissing(given, network)));
+                setupOptions.configFile(),
+                ClusterInit.settings(network, yes ? given : promptForMissing(given, network)));
         print(dryRun ? SetupReport.plan(setup) + "\n" + DRY_RUN : SetupReport.forFirstNode(setup, setup.prepare()));
     }
 
     private void setUpCluster()
             throws SetupException, ConfigException, KeyException, IOException, InterruptedException {
-        List<String> others = hosts.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+        List<String> others =
+                hosts.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
         List<String> all = Stream.concat(others.stream(), witnesses.stream()).toList();
         if (ClusterSetup.isComplete(setupOptions.configFile(), all)) {
             print("The cluster is already set up, so no host was changed. See `mfsha status`.");

@@ -167,7 +167,7 @@ final class LeaveCommand extends AgentCommand {
     private void cancel(NodeLeave leave) throws CommandException, IOException {
         // This request fails unless the agent is running. Only a running agent proves that no plain mfsmaster has been
         // started on this host.
-        Status status = agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT);
+        Status status = agent.request(Api.STATUS, Api.EMPTY, TIMEOUT);
         try (Closeable _ = leave.excludeOtherRuns()) {
             leave.forgetLastLeader();
             for (NodeStatus node : LeaveRules.otherReplicas(status)) {
@@ -202,7 +202,7 @@ final class LeaveCommand extends AgentCommand {
     /** Returns the status, or empty if the agent is not running. */
     private Optional<Status> status() throws CommandException {
         try {
-            return Optional.of(agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT));
+            return Optional.of(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT));
         } catch (CommandException e) {
             if (e.exitStatus() != ExitStatus.UNREACHABLE) {
                 throw e;

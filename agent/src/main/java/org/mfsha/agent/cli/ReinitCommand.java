@@ -21,7 +21,7 @@ final class ReinitCommand extends AgentCommand {
     public Integer call() throws CommandException, InterruptedException {
         dataLoss.confirm(
                 agent.request(Api.REINIT, new Api.Reinit(true), TIMEOUT),
-                agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT).node());
+                agent.request(Api.STATUS, Api.EMPTY, TIMEOUT).node());
         var polling = new Polling(out(), REBUILD_TIMEOUT);
         String step = agent.request(Api.REINIT, new Api.Reinit(false), TIMEOUT);
         while (!step.isEmpty()) {

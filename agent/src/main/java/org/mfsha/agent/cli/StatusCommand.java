@@ -89,7 +89,7 @@ final class StatusCommand extends AgentCommand {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT);
+        return agent.request(Api.STATUS, Api.EMPTY, TIMEOUT);
     }
 
     private int watch(PrintWriter out, Optional<Terminal> terminal, AnsiStyle style) throws InterruptedException {

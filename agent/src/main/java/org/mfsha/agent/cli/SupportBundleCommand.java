@@ -56,7 +56,7 @@ final class SupportBundleCommand extends AgentCommand {
     public Integer call() throws CommandException {
         configuredPaths.add(agent.configFile().toString());
         add("versions", SupportBundleCommand::versions);
-        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.THIS_RELEASE, TIMEOUT)));
+        add("status", () -> StatusText.render(agent.request(Api.STATUS, Api.EMPTY, TIMEOUT)));
         add("history", this::history);
         add("doctor", this::doctor);
         add("mfsha.cfg", this::configuration);

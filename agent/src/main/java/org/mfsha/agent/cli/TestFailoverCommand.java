@@ -145,7 +145,7 @@ final class TestFailoverCommand extends AgentCommand {
     }
 
     private Status status() throws CommandException {
-        return agent.request(Api.STATUS, Api.THIS_RELEASE, REQUEST_TIMEOUT);
+        return agent.request(Api.STATUS, Api.EMPTY, REQUEST_TIMEOUT);
     }
 
     private static CommandException failure(String message) {

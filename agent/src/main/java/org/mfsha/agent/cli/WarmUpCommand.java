@@ -147,7 +147,7 @@ final class WarmUpCommand implements Callable<Integer> {
         Status status = RecordJson.read(Status.class, statusJson);
         var operations = new OperationTable().add(Api.STATUS, (_, _) -> status);
         try (ControlServer _ = new ControlServer(socket, operations, TIMEOUT)) {
-            StatusText.render(new ControlClient(socket, TIMEOUT).request(Api.STATUS, Api.THIS_RELEASE));
+            StatusText.render(new ControlClient(socket, TIMEOUT).request(Api.STATUS, Api.EMPTY));
         }
     }
 }

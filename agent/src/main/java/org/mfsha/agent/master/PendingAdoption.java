@@ -60,7 +60,10 @@ public record PendingAdoption(Path file) {
 
     /** Returns the addresses that the agent keeps on this host; none if the file does not exist. */
     public List<AssignedAddress> addresses() throws IOException {
-        return DurableFile.read(file).orElse(List.of()).stream().skip(1).map(AssignedAddress::parse).toList();
+        return DurableFile.read(file).orElse(List.of()).stream()
+                .skip(1)
+                .map(AssignedAddress::parse)
+                .toList();
     }
 
     /** Deletes the file durably, if it exists. */
@@ -114,7 +117,8 @@ public record PendingAdoption(Path file) {
         }
         return needed.stream()
                 .filter(each -> current.stream().noneMatch(own -> own.address().equals(each.address())))
-                .filter(each -> current.stream().anyMatch(own -> own.interfaceName().equals(each.interfaceName())))
+                .filter(each ->
+                        current.stream().anyMatch(own -> own.interfaceName().equals(each.interfaceName())))
                 .toList();
     }
 
@@ -128,8 +132,8 @@ public record PendingAdoption(Path file) {
             Optional<MacAddress> owner = arp.probe(address.address(), ARP_TIMEOUT);
             if (!Host.local().hasAddress(address.address())) {
                 if (owner.isPresent()) {
-                    throw new IOException("the address " + address.cidr() + " is in use by another host ("
-                            + owner.get() + "): remove it there");
+                    throw new IOException("the address " + address.cidr() + " is in use by another host (" + owner.get()
+                            + "): remove it there");
                 }
                 InterfaceAddresses.add(address.interfaceName(), address.address(), address.prefixLength());
                 arp.announce(address.address());

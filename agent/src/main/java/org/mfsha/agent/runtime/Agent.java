@@ -172,7 +172,9 @@ public final class Agent implements AutoCloseable {
                 cluster.events(),
                 candidate
                         .map(local -> (ElectionStateMachine) new UnmanagedMasterVeto(
-                                voter, local.unmanagedMaster()::ownsVirtualIp, local.replica()::isImportingInstallation))
+                                voter,
+                                local.unmanagedMaster()::ownsVirtualIp,
+                                local.replica()::isImportingInstallation))
                         .orElse(voter),
                 () -> replica.map(ReplicaController::status).orElse(ReplicaStatus.EMPTY),
                 new ActionRunner(

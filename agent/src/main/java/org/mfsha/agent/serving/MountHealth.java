@@ -108,6 +108,6 @@ final class MountHealth {
                         "mfsmaster refuses " + (all ? "all mounts: " : peers.size() == 1 ? "the mount " : "the mounts ")
                                 + PeerCounts.firstOf(peers.stream().map(UnavailablePeer::name), mounts.refused()),
                         "correct mfsexports.cfg on any candidate and run `mfsha apply` there, or unmount them if this"
- + " is intended");
+                                + " is intended");
     }
 }

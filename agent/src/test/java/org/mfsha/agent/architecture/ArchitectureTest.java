@@ -317,6 +317,12 @@ final class ArchitectureTest {
                 // Polls for states that depend on other hosts, such as the restart permit.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.Polling")
                 .and()
+                // Polls the status of agents that are still starting, from another process.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.setup.FirstStart")
+                .and()
+                // Waits until the host's addresses have stopped changing, which no event signals.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.master.PendingAdoption")
+                .and()
                 // Polls for the heartbeats that confirm a dissolution.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.LeaveCommand")
                 .and()

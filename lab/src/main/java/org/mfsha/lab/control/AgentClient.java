@@ -33,9 +33,6 @@ public record AgentClient(Path controlSocket) {
     /** Long enough for a running agent on an overloaded machine. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Without a release, the agent reports only the problem IDs of 0.1.0. */
-    private static final Map<String, Object> STATUS_REQUEST = Map.of("release", "lab");
-
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(20);
@@ -46,7 +43,7 @@ public record AgentClient(Path controlSocket) {
      */
     public Optional<AgentStatus> poll() {
         try {
-            return Optional.of(AgentStatus.from(request("status", STATUS_REQUEST, POLL_TIMEOUT)));
+            return Optional.of(AgentStatus.from(request("status", Map.of(), POLL_TIMEOUT)));
         } catch (IOException _) {
             return Optional.empty();
         }
@@ -54,7 +51,7 @@ public record AgentClient(Path controlSocket) {
 
     /** Returns the agent's view of the cluster. Fails if the agent does not reply within ten seconds. */
     public AgentStatus status() throws IOException {
-        return AgentStatus.from(request("status", STATUS_REQUEST, REPLY_TIMEOUT));
+        return AgentStatus.from(request("status", Map.of(), REPLY_TIMEOUT));
     }
 
     /** Returns when the agent last saw the synchronous standbys change, in milliseconds since 1970. */

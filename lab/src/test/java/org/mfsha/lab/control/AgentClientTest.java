@@ -60,7 +60,7 @@ class AgentClientTest {
 
         AgentStatus status = new AgentClient(path).status();
 
-        assertThat(requests.poll(5, TimeUnit.SECONDS)).contains("\"operation\":\"status\"", "\"release\":\"lab\"");
+        assertThat(requests.poll(5, TimeUnit.SECONDS)).contains("\"operation\":\"status\"");
         assertThat(status.isLeader()).isTrue();
         assertThat(status.epoch()).isEqualTo(3);
         assertThat(status.node("m2")).hasValueSatisfying(node -> {

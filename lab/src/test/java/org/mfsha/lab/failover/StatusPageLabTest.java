@@ -153,8 +153,6 @@ class StatusPageLabTest extends SharedClusterTests {
                 "a title without a warning",
                 Cluster.TIMEOUT,
                 () -> browser.run("return document.title").toString().startsWith(standby));
-        // The README shows these pictures, in which a version number would soon be outdated.
-        browser.run("document.querySelector('#source').style.visibility = 'hidden'");
         browser.saveScreenshot(SCREENSHOTS.resolve("light.png"), 1200, false, "light");
         browser.saveScreenshot(SCREENSHOTS.resolve("dark.png"), 1200, false, "dark");
         browser.saveScreenshot(SCREENSHOTS.resolve("phone.png"), 390, true, "light");

@@ -98,7 +98,8 @@ class TestFailoverLabTest extends SharedClusterTests {
         Await.until(
                 "\"" + text + "\" in the output",
                 Cluster.TIMEOUT.multipliedBy(4),
-                () -> HostProcess.read(pid).isEmpty() || Files.readString(output).contains(text));
+                () -> HostProcess.read(pid).isEmpty()
+                        || Files.readString(output).contains(text));
         assertThat(Files.readString(output)).contains(text);
     }
 }

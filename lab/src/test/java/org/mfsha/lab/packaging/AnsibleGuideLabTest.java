@@ -15,7 +15,7 @@ import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.system.Commands;
 
 /**
- * Runs the commands of the Ansible guide on a site that nobody has prepared for mfsha. It then applies the doctor's
+ * Runs the commands of the Ansible guide on a site that is not prepared for mfsha. It then applies the doctor's
  * remedies, and boots the former master's host while there is no leader.
  */
 @Tag("long")
@@ -145,7 +145,9 @@ class AnsibleGuideLabTest {
 
     private String shell(String host, String script) throws Exception {
         Commands.Result result = attempt(host, script);
-        assertThat(result.exit()).as("%s: %s%n%s", host, script, result.output()).isZero();
+        assertThat(result.exit())
+                .as("%s: %s%n%s", host, script, result.output())
+                .isZero();
         return result.output();
     }
 

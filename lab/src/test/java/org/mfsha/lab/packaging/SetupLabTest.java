@@ -124,9 +124,11 @@ class SetupLabTest {
         for (String name : hosts.names().reversed()) {
             assertThat(shell(name, "mfsha leave --yes")).doesNotContain("WARNING", "Kept");
         }
-        Predicate<String> remains = Pattern.compile("mfsha\\.(cfg|key)|/var/lib/mfsha").asPredicate();
+        Predicate<String> remains =
+                Pattern.compile("mfsha\\.(cfg|key)|/var/lib/mfsha").asPredicate();
         assertThat(state().stream().filter(remains.negate()))
-                .containsExactlyElementsOf(before.stream().filter(remains.negate()).toList());
+                .containsExactlyElementsOf(
+                        before.stream().filter(remains.negate()).toList());
         assertServes();
     }
 
@@ -161,10 +163,11 @@ class SetupLabTest {
         interrupt("w1", "after-enable");
         String output = shell("m1", INIT);
 
-        assertThat(output)
-                .contains("on m1: none", "on m2: none", "on w1: none", READY, "metaloggers on 10.77.0.40:");
+        assertThat(output).contains("on m1: none", "on m2: none", "on w1: none", READY, "metaloggers on 10.77.0.40:");
         for (String name : hosts.names()) {
-            assertThat(shell(name, "grep -h '^MASTER_RECON\\|^METALOGGERS' /etc/mfs/mfschunkserver.cfg /etc/mfs/mfsha.cfg"))
+            assertThat(shell(
+                            name,
+                            "grep -h '^MASTER_RECON\\|^METALOGGERS' /etc/mfs/mfschunkserver.cfg /etc/mfs/mfsha.cfg"))
                     .isEqualTo("MASTER_RECONNECTION_DELAY = 1\nMETALOGGERS = 10.77.0.21, 10.77.0.40");
         }
         assertThat(shell("w1", "grep ^MASTER /etc/mfs/mfsmetalogger.cfg")).isEqualTo("MASTER_RECONNECTION_DELAY = 1");
@@ -181,7 +184,9 @@ class SetupLabTest {
         interrupt("m1", "before-enable");
         reboot("m1");
         assertServes();
-        assertThat(shell("m1", INIT + " --yes")).contains("add the address", READY).doesNotContain("disable");
+        assertThat(shell("m1", INIT + " --yes"))
+                .contains("add the address", READY)
+                .doesNotContain("disable");
 
         shell("m1", "systemctl stop moosefs-master");
         awaitStatus("the mfsmaster that is to be adopted is not running");
@@ -197,7 +202,9 @@ class SetupLabTest {
         assertPlainMasterServes();
 
         shell("m1", INIT); // Waits until the other agents are reachable again.
-        shell("m1", "nft add table inet test; nft add chain inet test incoming '{ type filter hook input priority 0; }'");
+        shell(
+                "m1",
+                "nft add table inet test; nft add chain inet test incoming '{ type filter hook input priority 0; }'");
         shell("m1", "nft add rule inet test incoming tcp dport 9419 drop"); // This makes the drain fail.
         assertThat(failure("mfsha adopt")).contains("it is still serving");
         shell("m1", "nft delete table inet test; systemctl restart moosefs-master");
@@ -206,7 +213,8 @@ class SetupLabTest {
         assertThat(shell("m1", "mfsha adopt")).containsSubsequence("Replacing", "this node is the leader");
         hosts.awaitSteadyState();
         reboot("m1");
-        assertThat(shell("m1", "systemctl show --value --property=ExecMainPID moosefs-master")).isEqualTo("0");
+        assertThat(shell("m1", "systemctl show --value --property=ExecMainPID moosefs-master"))
+                .isEqualTo("0");
         awaitStatus("Leader:     m2");
         assertThat(shell("m1", "hostname -I")).isEqualTo("10.77.0.11");
         assertServes();
@@ -242,13 +250,17 @@ class SetupLabTest {
         shell("m1", INIT + " && mfsha adopt");
         hosts.awaitSteadyState();
         shell("m1", "mfsha leave --master --yes");
-        assertThat(shell("w1", "mfsmount /mnt/mfs >/dev/null 2>&1; ls /mnt/mfs")).isEqualTo("existing");
+        assertThat(shell("w1", "mfsmount /mnt/mfs >/dev/null 2>&1; ls /mnt/mfs"))
+                .isEqualTo("existing");
     }
 
     /** Runs a script in the data directory of the plain mfsmaster while that is stopped. */
     private void restartMaster(String script) throws Exception {
         shell("m1", "systemctl stop moosefs-master; cd /var/lib/mfs; " + script + "; systemctl start moosefs-master");
-        Await.until("mfsmaster to listen", Hosts.TIMEOUT, () -> shell("m1", "ss -ltn").contains(":9421"));
+        Await.until(
+                "mfsmaster to listen",
+                Hosts.TIMEOUT,
+                () -> shell("m1", "ss -ltn").contains(":9421"));
     }
 
     private void install(String host) throws Exception {
@@ -292,14 +304,16 @@ class SetupLabTest {
     private void assertPlainMasterServes() throws Exception {
         assertServes();
         awaitStatus("the unmanaged mfsmaster on m1 serves");
-        assertThat(shell("m1", "systemctl is-active moosefs-master; hostname -I")).contains("10.77.0.100", "10.77.0.11");
+        assertThat(shell("m1", "systemctl is-active moosefs-master; hostname -I"))
+                .contains("10.77.0.100", "10.77.0.11");
         assertThat(shell("m2", "systemctl is-active moosefs-master || true")).isEqualTo("inactive");
     }
 
     /** Creates a directory, and checks that all earlier ones still exist. */
     private void assertServes() throws Exception {
         directories++;
-        assertThat(shell("w1", "mkdir -p /mnt/mfs/steps/" + directories + "; ls /mnt/mfs/steps").lines())
+        assertThat(shell("w1", "mkdir -p /mnt/mfs/steps/" + directories + "; ls /mnt/mfs/steps")
+                        .lines())
                 .hasSize(directories);
     }
 
@@ -312,7 +326,10 @@ class SetupLabTest {
 
     private static String printedEdit(String output) {
         assertThat(output).contains("sed -i");
-        return output.lines().filter(line -> line.contains("sed -i")).findFirst().orElseThrow();
+        return output.lines()
+                .filter(line -> line.contains("sed -i"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private List<String> state() throws Exception {

@@ -30,7 +30,9 @@ public record BootEdit(Inet4Address virtualIp, List<Path> files, Optional<Assign
                     newAddress = Optional.of(added);
                 }
             }
-            new BootEdit(virtualIp, filesWith(virtualIp), newAddress).instruction().ifPresent(instructions::add);
+            new BootEdit(virtualIp, filesWith(virtualIp), newAddress)
+                    .instruction()
+                    .ifPresent(instructions::add);
         }
         return instructions.stream().reduce((first, second) -> first + "\n" + second);
     }

@@ -36,7 +36,7 @@ public final class ClusterChecks {
     /** Requests the agent's status. If the agent does not respond, the error is recorded instead of thrown. */
     public static ClusterChecks of(ControlClient agent) {
         try {
-            return new ClusterChecks(agent, Optional.of(agent.request(Api.STATUS, Api.THIS_RELEASE)), "");
+            return new ClusterChecks(agent, Optional.of(agent.request(Api.STATUS, Api.EMPTY)), "");
         } catch (ControlException e) {
             return new ClusterChecks(agent, Optional.empty(), Failures.message(e));
         }

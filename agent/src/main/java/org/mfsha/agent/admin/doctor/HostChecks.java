@@ -90,7 +90,8 @@ public final class HostChecks {
     /** Collects the checks for a new node. Leaves out the one that repeats {@link BootEdit}. */
     public static List<Check> afterSetup(Config config) {
         return of(config, AgentState.NEVER_STARTED).stream()
-                .filter(check -> !(check instanceof BootAddressCheck && PendingAdoption.of(config).exists()))
+                .filter(check -> !(check instanceof BootAddressCheck
+                        && PendingAdoption.of(config).exists()))
                 .toList();
     }
 

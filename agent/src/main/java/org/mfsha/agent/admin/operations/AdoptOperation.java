@@ -87,7 +87,8 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
                     "could not adopt mfsmaster: " + problem.get().message());
         }
         boolean running = master.isRunning();
-        String result = cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force(), caller);
+        String result =
+                cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force(), caller);
         if (running) {
             caller.progress("Taking the old metadata out of use");
         }

@@ -141,7 +141,7 @@ public final class ClientPathProbe {
                                     "the leader cannot connect to " + name + " (" + Failures.message(e)
                                             + "), and clients probably could not either",
                                     "run `nft list ruleset` on that node, and open the port in the firewall for"
- + " clients and for the other candidates"));
+                                            + " clients and for the other candidates"));
         }
     }
 

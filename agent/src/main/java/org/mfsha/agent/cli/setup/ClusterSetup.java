@@ -47,9 +47,11 @@ public final class ClusterSetup implements AutoCloseable {
             throw new SetupException("a cluster of two nodes cannot tolerate any failure: name a third host, or add a"
                     + " host that only votes, such as a chunkserver (--witness HOST)");
         }
-        JoinToken token = JoinToken.of(config, local.node().settings(), local.node().key());
+        JoinToken token =
+                JoinToken.of(config, local.node().settings(), local.node().key());
         for (Node peer : config.cluster().peers()) {
-            others.add(new SshHost(peer.name(), sshHost(peer, specs), config.source().file(), token));
+            others.add(new SshHost(
+                    peer.name(), sshHost(peer, specs), config.source().file(), token));
         }
     }
 
@@ -113,7 +115,8 @@ public final class ClusterSetup implements AutoCloseable {
             }
         }
         if (!obstacles.isEmpty()) {
-            throw new SetupException("no host was changed, because of these problems:\n" + String.join("\n", obstacles));
+            throw new SetupException(
+                    "no host was changed, because of these problems:\n" + String.join("\n", obstacles));
         }
         output.accept("\n" + SetupReport.overview(local));
         changes.forEach((name, list) -> output.accept(SetupReport.changes(name, list)));

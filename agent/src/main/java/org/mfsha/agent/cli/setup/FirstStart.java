@@ -58,8 +58,7 @@ final class FirstStart {
 
     private static Optional<Awaited> poll(Config config) {
         try {
-            Status status =
-                    new ControlClient(config.local().controlSocket(), TIMEOUT).request(Api.STATUS, Api.THIS_RELEASE);
+            Status status = new ControlClient(config.local().controlSocket(), TIMEOUT).request(Api.STATUS, Api.EMPTY);
             return awaited(status, config.cluster().agentPort());
         } catch (ControlException e) {
             return Optional.of(new Awaited("the agent on this host", Failures.message(e), TIMEOUT));
@@ -69,18 +68,24 @@ final class FirstStart {
     private static Optional<Awaited> awaited(Status status, int agentPort) {
         for (NodeStatus node : status.nodes()) {
             if (!node.reachable()) {
-                return Optional.of(new Awaited("the agent on " + node.name(), "firewalls must allow the UDP and TCP port "
-                        + agentPort + " between the nodes; see also `mfsha doctor` on that host", TIMEOUT));
+                return Optional.of(new Awaited(
+                        "the agent on " + node.name(),
+                        "firewalls must allow the UDP and TCP port " + agentPort
+                                + " between the nodes; see also `mfsha doctor` on that host",
+                        TIMEOUT));
             }
         }
-        NodeStatus self =
-                status.nodes().stream().filter(node -> node.name().equals(status.node())).findFirst().orElseThrow();
+        NodeStatus self = status.nodes().stream()
+                .filter(node -> node.name().equals(status.node()))
+                .findFirst()
+                .orElseThrow();
         if (status.leader().isPresent() || self.isBlockedBy(Reason.AWAITING_ADOPTION)) {
             return Optional.empty();
         }
         String detail = self.notReadyReason().or(status::noLeaderReason).orElse("see `mfsha status`");
-        return Optional.of(self.isBlockedBy(Reason.NO_REPLICA)
-                ? new Awaited(self.name() + " to load the metadata", detail, LOAD_TIMEOUT)
-                : new Awaited(self.name() + " to become ready", detail, TIMEOUT));
+        return Optional.of(
+                self.isBlockedBy(Reason.NO_REPLICA)
+                        ? new Awaited(self.name() + " to load the metadata", detail, LOAD_TIMEOUT)
+                        : new Awaited(self.name() + " to become ready", detail, TIMEOUT));
     }
 }

@@ -74,10 +74,11 @@ public record HostNetwork(String hostName, Host host, NameResolver resolver, Add
 
     /** Resolves a name or an address. Returns it only if this host could have it beside the virtual IP. */
     Optional<AssignedAddress> resolveInSubnet(String name, Inet4Address virtualIp) {
-        return networkOf(virtualIp).flatMap(network -> resolver.resolve(name)
-                .filter(address -> network.subnetContains(address) && !address.equals(virtualIp))
-                .filter(address -> isHostAddress(address, network.prefixLength()))
-                .map(address -> new AssignedAddress(network.interfaceName(), address, network.prefixLength())));
+        return networkOf(virtualIp)
+                .flatMap(network -> resolver.resolve(name)
+                        .filter(address -> network.subnetContains(address) && !address.equals(virtualIp))
+                        .filter(address -> isHostAddress(address, network.prefixLength()))
+                        .map(address -> new AssignedAddress(network.interfaceName(), address, network.prefixLength())));
     }
 
     /** The first and the last address of a subnet are reserved. */

@@ -72,7 +72,8 @@ public final class HostSetup implements SetupHost {
         this.data = config.local().dataPath();
         this.log = new SetupLog(data);
         this.first = first;
-        this.masterRuns = hasReplica() && MasterProcess.find(config.master().dataPath()).isPresent();
+        this.masterRuns =
+                hasReplica() && MasterProcess.find(config.master().dataPath()).isPresent();
     }
 
     /** Plans the first node of a cluster, which supplies the metadata and the cluster key. */
@@ -128,7 +129,8 @@ public final class HostSetup implements SetupHost {
     /** Returns whether the node with this DATA_PATH has accepted an epoch. */
     static boolean hasHadLeader(Path dataPath) throws IOException {
         Path voterState = dataPath.resolve("voter-state");
-        return Files.exists(voterState) && new VoterStateFile(voterState).load().accepted().epoch() > 0;
+        return Files.exists(voterState)
+                && new VoterStateFile(voterState).load().accepted().epoch() > 0;
     }
 
     private boolean hasStarted() {
@@ -154,21 +156,27 @@ public final class HostSetup implements SetupHost {
 
     private void planAdoption() throws SetupException {
         PendingAdoption pending = PendingAdoption.of(config);
-        Optional<AssignedAddress> own = ownAddress().filter(address -> !Host.local().hasAddress(address.address()));
+        Optional<AssignedAddress> own =
+                ownAddress().filter(address -> !Host.local().hasAddress(address.address()));
         if (!awaitsAdoption() && own.isPresent()) {
-            throw new SetupException("this host does not have the address " + own.get().cidr() + ", and no mfsmaster"
-                    + " awaits `mfsha adopt`: start mfsmaster, or add the address now and in the boot configuration");
+            throw new SetupException(
+                    "this host does not have the address " + own.get().cidr() + ", and no mfsmaster"
+                            + " awaits `mfsha adopt`: start mfsmaster, or add the address now and in the boot"
+                            + " configuration");
         }
         if (awaitsAdoption() && (node.unwritten().isPresent() || !pending.exists())) {
-            plan("write " + pending.file() + ", so that a reboot before `mfsha adopt` starts your mfsmaster",
+            plan(
+                    "write " + pending.file() + ", so that a reboot before `mfsha adopt` starts your mfsmaster",
                     () -> pending.write(neededAddresses()));
         }
     }
 
     private Optional<AssignedAddress> ownAddress() {
-        return config.virtualIp().filter(virtualIp -> !virtualIp.isRouted()).flatMap(virtualIp -> virtualIp
-                .addressInSubnet(config.cluster().self())
-                .map(own -> new AssignedAddress(virtualIp.interfaceName(), own, virtualIp.prefixLength())));
+        return config.virtualIp()
+                .filter(virtualIp -> !virtualIp.isRouted())
+                .flatMap(virtualIp -> virtualIp
+                        .addressInSubnet(config.cluster().self())
+                        .map(own -> new AssignedAddress(virtualIp.interfaceName(), own, virtualIp.prefixLength())));
     }
 
     /** A routed virtual IP is left to the operator, because no ARP probe can show that it is unused. */
@@ -183,7 +191,8 @@ public final class HostSetup implements SetupHost {
 
     /** Returns whether the host lacks its own address, or would get only the virtual IP at its next boot. */
     private boolean isNew(Inet4Address own) throws IOException {
-        return !Host.local().hasAddress(own) || (hasVirtualIpAtBoot() && BootEdit.filesWith(own).isEmpty());
+        return !Host.local().hasAddress(own)
+                || (hasVirtualIpAtBoot() && BootEdit.filesWith(own).isEmpty());
     }
 
     private boolean hasVirtualIpAtBoot() throws IOException {
@@ -227,7 +236,9 @@ public final class HostSetup implements SetupHost {
 
     /** MooseFS's package enables and starts its service, which fails on a host without metadata. */
     private void planMasterUnit() throws IOException, InterruptedException {
-        if (hasReplica() && !masterRuns && hasMasterUnit()
+        if (hasReplica()
+                && !masterRuns
+                && hasMasterUnit()
                 && Programs.succeeds("systemctl", "is-enabled", MASTER_UNIT)
                 && !Programs.property(MASTER_UNIT, "ActiveState").equals("active")) {
             plan("disable the service " + MASTER_UNIT, () -> {
@@ -287,7 +298,8 @@ public final class HostSetup implements SetupHost {
         }
         return node.unwritten().isEmpty() && hasStarted()
                 ? List.of()
-                : DoctorReport.of(HostChecks.afterSetup(new ConfigReader().read(file))).findings();
+                : DoctorReport.of(HostChecks.afterSetup(new ConfigReader().read(file)))
+                        .findings();
     }
 
     private void make(Change change) throws SetupException, InterruptedException {
@@ -366,7 +378,11 @@ public final class HostSetup implements SetupHost {
         Map<Fact, Boolean> facts = new EnumMap<>(Fact.class);
         facts.put(Fact.FIRST, first);
         facts.put(Fact.NO_SYSTEMD, !Programs.hasSystemd(file));
-        facts.put(Fact.WRONG_HOST, !first && !Host.local().hasAddress(config.cluster().self().addresses().primary()));
+        facts.put(
+                Fact.WRONG_HOST,
+                !first
+                        && !Host.local()
+                                .hasAddress(config.cluster().self().addresses().primary()));
         facts.put(Fact.OLD_STATE, node.unwritten().isPresent() ? hasStarted() : hasHadLeader(data));
         if (hasReplica()) {
             var installation = new OutdatedInstallation(config.master().dataPath());
@@ -376,8 +392,11 @@ public final class HostSetup implements SetupHost {
             facts.put(Fact.OUTDATED_METADATA, installation.isMarked());
             facts.put(Fact.ADOPTION_PENDING, first && PendingAdoption.of(config).exists());
             facts.put(Fact.VIRTUAL_IP_AT_BOOT, hasVirtualIpAtBoot());
-            facts.put(Fact.OLD_DROP_IN, hasMasterUnit() && Files.exists(DROP_IN)
-                    && !Files.readString(DROP_IN).contains(PendingAdoption.NAME));
+            facts.put(
+                    Fact.OLD_DROP_IN,
+                    hasMasterUnit()
+                            && Files.exists(DROP_IN)
+                            && !Files.readString(DROP_IN).contains(PendingAdoption.NAME));
         }
         facts.values().removeIf(holds -> !holds);
         return facts.keySet();

@@ -44,7 +44,10 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
     public static JoinToken from(Path configuration) throws ConfigException, KeyException, IOException {
         var reader = new ConfigReader();
         Config config = reader.read(configuration);
-        return of(config, reader.readExplicitSettings(configuration), KeyFile.export(config.local().keyFile()));
+        return of(
+                config,
+                reader.readExplicitSettings(configuration),
+                KeyFile.export(config.local().keyFile()));
     }
 
     /** Creates a join token from the settings of a node whose configuration file need not exist yet. */

@@ -25,11 +25,15 @@ final class MasterPeers {
     /** Returns the chunkservers and metaloggers that the setup does not change, because they are not on nodes. */
     static List<String> outsideCluster(Config config) throws IOException {
         MasterPorts ports = config.master().ports();
-        return find(Set.of(ports.chunkservers(), ports.metaloggers()), peer -> !config.cluster().hasNodeAt(peer));
+        return find(
+                Set.of(ports.chunkservers(), ports.metaloggers()),
+                peer -> !config.cluster().hasNodeAt(peer));
     }
 
     private static List<String> find(Set<Integer> ports, Predicate<InetAddress> filter) throws IOException {
-        return TcpConnections.established(Path.of("/proc/self"), each -> ports.contains(each.local().getPort()))
+        return TcpConnections.established(
+                        Path.of("/proc/self"),
+                        each -> ports.contains(each.local().getPort()))
                 .stream()
                 .map(connection -> connection.remote().getAddress())
                 .distinct()

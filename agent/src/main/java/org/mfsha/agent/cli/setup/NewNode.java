@@ -81,8 +81,9 @@ record NewNode(Config config, Map<String, String> settings, String key, Optional
         for (Map.Entry<String, String> setting : expected.entrySet()) {
             String value = existing.getOrDefault(setting.getKey(), "");
             if (!value.equals(setting.getValue())) {
-                throw alreadySetUp(file, "its " + setting.getKey() + " is \"" + value + "\" instead of \""
-                        + setting.getValue() + "\"");
+                throw alreadySetUp(
+                        file,
+                        "its " + setting.getKey() + " is \"" + value + "\" instead of \"" + setting.getValue() + "\"");
             }
         }
         Config config = reader.read(file);

@@ -125,7 +125,10 @@ public final class NodeLeave {
             InstanceLock lock = InstanceLock.acquire(data.resolve("leave"));
             return lock::close;
         } catch (IOException e) {
-            throw new IOException("could not lock " + data + ": run only one `mfsha leave` at a time, as root," + " and not during a setup", e);
+            throw new IOException(
+                    "could not lock " + data + ": run only one `mfsha leave` at a time, as root,"
+                            + " and not during a setup",
+                    e);
         }
     }
 
@@ -419,8 +422,11 @@ public final class NodeLeave {
     private SetupUndo.Scope undoScope(Path archive, boolean asMaster) {
         try {
             return SetupUndo.Scope.of(
-                    HostSetup.hasHadLeader(archive) && !PendingAdoption.of(config).exists(),
-                    asMaster || sawDissolution || new Dissolution(archive).dissolvedBy().isPresent());
+                    HostSetup.hasHadLeader(archive)
+                            && !PendingAdoption.of(config).exists(),
+                    asMaster
+                            || sawDissolution
+                            || new Dissolution(archive).dissolvedBy().isPresent());
         } catch (IOException _) {
             return SetupUndo.Scope.of(true, asMaster); // A damaged file does not prove that the cluster never served.
         }

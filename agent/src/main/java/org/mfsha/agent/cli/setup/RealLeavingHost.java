@@ -54,7 +54,9 @@ final class RealLeavingHost implements LeavingHost {
 
     @Override
     public String run(String... command) throws IOException, InterruptedException {
-        Process process = Programs.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Process process = Programs.builder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException(

@@ -39,7 +39,10 @@ record ReconnectionDelay(Path file) {
             files.add(metalogger);
         }
         // Another tool maintains the target of a link. The doctor reports its setting.
-        return files.stream().filter(file -> !Files.isSymbolicLink(file)).map(ReconnectionDelay::new).toList();
+        return files.stream()
+                .filter(file -> !Files.isSymbolicLink(file))
+                .map(ReconnectionDelay::new)
+                .toList();
     }
 
     static String edited(String text) {

@@ -59,7 +59,8 @@ record SetupLog(Path dataPath) {
             String[] fields = subject.split(" ", 2);
             Path file = Path.of(fields[1]);
             if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
-                    && digest(Files.readString(file, StandardCharsets.ISO_8859_1)).equals(fields[0])) {
+                    && digest(Files.readString(file, StandardCharsets.ISO_8859_1))
+                            .equals(fields[0])) {
                 files.add(file);
             }
         }

@@ -27,9 +27,8 @@ import org.mfsha.core.NodeKind;
  * to do.
  */
 public final class SetupReport {
-    static final String INCOMPLETE =
-            "\nThe setup is incomplete. Repeat this command to continue it,"
-                    + " or run `mfsha leave` on each host to undo it";
+    static final String INCOMPLETE = "\nThe setup is incomplete. Repeat this command to continue it,"
+            + " or run `mfsha leave` on each host to undo it";
 
     private SetupReport() {}
 
@@ -48,7 +47,10 @@ public final class SetupReport {
             metadata = "from " + installation + "; the cluster serves it as soon as all agents run";
         }
         String nodes = config.cluster().nodes().stream()
-                .map(node -> node + (node.kind() == NodeKind.CANDIDATE ? "" : " (" + node.kind().label() + ")"))
+                .map(node -> node
+                        + (node.kind() == NodeKind.CANDIDATE
+                                ? ""
+                                : " (" + node.kind().label() + ")"))
                 .collect(Collectors.joining(", "));
         String metaloggers = first.node().settings().getOrDefault("METALOGGERS", "");
         return "Cluster:    " + nodes + "\nVirtual IP: " + VirtualIpConfig.format(config.virtualIps())
@@ -63,7 +65,8 @@ public final class SetupReport {
     /** Lists each finding once, under the names of the hosts that have it. */
     static String findingsByHost(Map<Problem, List<String>> hostsByFinding) {
         Map<List<String>, List<Problem>> groups = new LinkedHashMap<>();
-        hostsByFinding.forEach((finding, hosts) -> groups.computeIfAbsent(hosts, _ -> new ArrayList<>()).add(finding));
+        hostsByFinding.forEach((finding, hosts) ->
+                groups.computeIfAbsent(hosts, _ -> new ArrayList<>()).add(finding));
         return groups.entrySet().stream()
                 .map(group -> "\nFindings on " + String.join(", ", group.getKey()) + ":\n"
                         + text(group.getValue()).stripTrailing() + "\n")
@@ -80,7 +83,9 @@ public final class SetupReport {
         if (findings.stream().anyMatch(finding -> finding.severity() == Severity.CRITICAL)) {
             steps.add("Fix the critical findings above. `mfsha doctor` repeats the checks.");
         }
-        return (first.awaitsAdoption() ? "The cluster is ready to adopt the running mfsmaster." : "The cluster has a leader.")
+        return (first.awaitsAdoption()
+                        ? "The cluster is ready to adopt the running mfsmaster."
+                        : "The cluster has a leader.")
                 + "\n\n" + remainingSteps(first, steps);
     }
 
@@ -113,7 +118,10 @@ public final class SetupReport {
         if (first.awaitsAdoption()) {
             BootEdit.required(config).ifPresent(steps::add);
             HostNetwork network = HostNetwork.ofThisHost();
-            if (network.resolver().resolve(network.hostName()).filter(config.virtualIpAddresses()::contains).isPresent()) {
+            if (network.resolver()
+                    .resolve(network.hostName())
+                    .filter(config.virtualIpAddresses()::contains)
+                    .isPresent()) {
                 steps.add("Point the name " + network.hostName() + " to "
                         + config.cluster().self().masterAddress().getHostAddress()
                         + " in DNS or /etc/hosts, because its old address will move between the hosts."
@@ -140,9 +148,13 @@ public final class SetupReport {
 
     private static String summary(HostSetup setup, List<Problem> findings) throws KeyException {
         Config config = setup.node().config();
-        return "This host is node " + config.cluster().self() + " in the cluster " + config.cluster().nodes()
-                + config.virtualIp().map(virtualIp -> ", with virtual IP " + virtualIp.cidr()).orElse("")
-                + ".\nThe key fingerprint is " + KeyFile.fingerprint(setup.node().key())
+        return "This host is node " + config.cluster().self() + " in the cluster "
+                + config.cluster().nodes()
+                + config.virtualIp()
+                        .map(virtualIp -> ", with virtual IP " + virtualIp.cidr())
+                        .orElse("")
+                + ".\nThe key fingerprint is "
+                + KeyFile.fingerprint(setup.node().key())
                 + ", which must be the same on every node.\n" + changes(setup.name(), setup.changes()) + "\n\n"
                 + text(findings);
     }

@@ -39,12 +39,12 @@ final class SetupRules {
         Path installation = config.master().dataPath();
         List<String> found = new ArrayList<>();
         if (facts.contains(Fact.NO_SYSTEMD)) {
-            found.add("systemd is not running, or has no unit for " + config.source().file() + ": see "
-                    + Guide.OPERATIONS.section("Set up a cluster without ssh"));
+            found.add("systemd is not running, or has no unit for "
+                    + config.source().file() + ": see " + Guide.OPERATIONS.section("Set up a cluster without ssh"));
         }
         if (facts.contains(Fact.WRONG_HOST)) {
-            found.add("the host does not have the address of the node " + config.cluster().self()
-                    + ": correct the name resolution, or specify the node as NAME@ADDRESS");
+            found.add("the host does not have the address of the node "
+                    + config.cluster().self() + ": correct the name resolution, or specify the node as NAME@ADDRESS");
         }
         if (facts.contains(Fact.OLD_STATE)) {
             found.add(config.local().dataPath() + " has the data of another cluster: run `mfsha leave` on that host,"

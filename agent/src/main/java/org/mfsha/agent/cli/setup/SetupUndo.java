@@ -105,7 +105,9 @@ record SetupUndo(Config config, SetupLog log, Scope scope, Consumer<String> outp
         Optional<String> reason = reasonToKeep(
                 config.virtualIpAddresses().contains(address),
                 !BootEdit.filesWith(address).isEmpty(),
-                !TcpConnections.established(Path.of("/proc/self"), each -> address.equals(each.local().getAddress()))
+                !TcpConnections.established(
+                                Path.of("/proc/self"),
+                                each -> address.equals(each.local().getAddress()))
                         .isEmpty(),
                 Programs.run("ip", "-4", "-oneline", "address", "show", "secondary", "to", address.getHostAddress())
                         .isEmpty());

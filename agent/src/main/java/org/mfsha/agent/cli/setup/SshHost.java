@@ -57,10 +57,11 @@ final class SshHost implements SetupHost, AutoCloseable {
     }
 
     private void connect() throws SetupException, InterruptedException {
-        var ssh = new ProcessBuilder("ssh", "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", destination,
-                "mfsha setup-session");
+        var ssh = new ProcessBuilder(
+                "ssh", "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", destination, "mfsha setup-session");
         try {
-            process = Optional.of(ssh.redirectError(ProcessBuilder.Redirect.INHERIT).start());
+            process = Optional.of(
+                    ssh.redirectError(ProcessBuilder.Redirect.INHERIT).start());
         } catch (IOException e) {
             throw new SetupException("could not run ssh (" + e.getMessage() + "): install OpenSSH's client", e);
         }
@@ -83,9 +84,11 @@ final class SshHost implements SetupHost, AutoCloseable {
             Optional<String> message = reply.get(REPLY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (message.isEmpty()) {
                 int status = ssh.waitFor(EXIT_TIMEOUT) ? ssh.exitValue() : SSH_FAILED;
-                throw new SetupException(request.isPresent()
-                        ? "the ssh connection has ended with status " + status + ": check the host and the network"
-                        : explain(status));
+                throw new SetupException(
+                        request.isPresent()
+                                ? "the ssh connection has ended with status " + status
+                                        + ": check the host and the network"
+                                : explain(status));
             }
             return message.get();
         } catch (ExecutionException e) {
@@ -99,10 +102,12 @@ final class SshHost implements SetupHost, AutoCloseable {
         return switch (exitStatus) {
             case COMMAND_NOT_FOUND -> "mfsha is not installed: install its package on that host";
             case USAGE_ERROR -> "an older mfsha is installed: install version " + ProgramVersion.get();
-            case SSH_FAILED -> "could not log in: make sure that `ssh " + destination + "` works, or see "
-                    + Guide.OPERATIONS.section("Set up a cluster without ssh");
-            default -> "ssh has ended with status " + exitStatus + ": make sure that `ssh " + destination
-                    + " mfsha --version` works";
+            case SSH_FAILED ->
+                "could not log in: make sure that `ssh " + destination + "` works, or see "
+                        + Guide.OPERATIONS.section("Set up a cluster without ssh");
+            default ->
+                "ssh has ended with status " + exitStatus + ": make sure that `ssh " + destination
+                        + " mfsha --version` works";
         };
     }
 

@@ -9,7 +9,6 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.status.FailoverPreview;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.NewClusterPreview;
-import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.status.Verification;
@@ -28,12 +27,9 @@ public final class Api {
     /** The request of every operation that has no arguments. */
     public static final Empty EMPTY = new Empty();
 
-    /** The request body of {@link #STATUS}, which contains the version of this program. */
-    public static final Release THIS_RELEASE = new Release(Optional.of(ProgramVersion.get()));
-
     // Executed by the local agent.
 
-    public static final OperationType<Release, Status> STATUS = ofRecord("status", Release.class, Status.class);
+    public static final OperationType<Empty, Status> STATUS = ofRecord("status", Empty.class, Status.class);
     public static final OperationType<Empty, List<TakeoverRecord>> HISTORY =
             ofList("history", Empty.class, TakeoverRecord.class);
     public static final OperationType<Empty, List<Verification>> VERIFICATIONS =
@@ -90,13 +86,6 @@ public final class Api {
 
     /** A request without arguments. */
     public record Empty() {}
-
-    /**
-     * Identifies the caller, so that the reply has only problem IDs that it knows.
-     *
-     * @param release the caller's version
-     */
-    public record Release(Optional<String> release) {}
 
     /**
      * Requests one page of the changes that were lost in a takeover.

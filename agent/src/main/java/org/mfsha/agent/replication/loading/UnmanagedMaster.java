@@ -247,7 +247,8 @@ public final class UnmanagedMaster {
         if (running.portMismatch(config.ports()).isPresent()) {
             return; // That is reported as a problem, and prevents the adoption.
         }
-        InetSocketAddress clients = listenAddress(MasterConfigFile.CLIENTS_HOST, config.ports().clients());
+        InetSocketAddress clients =
+                listenAddress(MasterConfigFile.CLIENTS_HOST, config.ports().clients());
         long served;
         try (MasterProbe probe = MasterProbe.connect(clients, PROBE_TIMEOUT)) {
             served = probe.info().metaVersion();

@@ -18,8 +18,12 @@ final class BootEditTest {
     @Test
     void printedCommandReplacesOnlyTheVirtualIp(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("Bob's connection 1"), "address1=10.77.0.10/24,10.77.0.100\n");
-        String command =
-                new BootEdit(VIRTUAL_IP, List.of(file), OWN).instruction().orElseThrow().lines().toList().getLast();
+        String command = new BootEdit(VIRTUAL_IP, List.of(file), OWN)
+                .instruction()
+                .orElseThrow()
+                .lines()
+                .toList()
+                .getLast();
 
         assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
         assertThat(file).hasContent("address1=10.77.0.11/24,10.77.0.100\n");
@@ -27,9 +31,13 @@ final class BootEditTest {
 
     @Test
     void requiresEditUntilVirtualIpIsRemovedAndNewAddressIsAssigned() {
-        assertThat(new BootEdit(VIRTUAL_IP, List.of(), OWN).instruction().orElseThrow()).contains("DHCP");
-        assertThat(new BootEdit(VIRTUAL_IP, List.of(Path.of("/a")), Optional.empty()).instruction().orElseThrow())
+        assertThat(new BootEdit(VIRTUAL_IP, List.of(), OWN).instruction().orElseThrow())
+                .contains("DHCP");
+        assertThat(new BootEdit(VIRTUAL_IP, List.of(Path.of("/a")), Optional.empty())
+                        .instruction()
+                        .orElseThrow())
                 .startsWith("Remove the virtual IP 10.77.0.10 from /a");
-        assertThat(new BootEdit(VIRTUAL_IP, List.of(), Optional.empty()).instruction()).isEmpty();
+        assertThat(new BootEdit(VIRTUAL_IP, List.of(), Optional.empty()).instruction())
+                .isEmpty();
     }
 }

@@ -18,7 +18,12 @@ final class ClusterInitTest {
 
     private static InitOptions routedOptions(String... candidates) {
         return new InitOptions(
-                Optional.empty(), List.of(candidates), List.of(), Optional.of("10.78.0.1"), Optional.empty(), Map.of("INTERFACE", "lo"));
+                Optional.empty(),
+                List.of(candidates),
+                List.of(),
+                Optional.of("10.78.0.1"),
+                Optional.empty(),
+                Map.of("INTERFACE", "lo"));
     }
 
     @Test
@@ -45,7 +50,8 @@ final class ClusterInitTest {
     @Test
     void acceptsSeveralRoutedVirtualIps() throws Exception {
         var extra = Map.of("INTERFACE", "lo, lo", "VIRTUAL_IP", "10.78.0.1/32, 10.79.0.1/32");
-        var initOptions = new InitOptions(Optional.empty(), List.of("m2"), List.of(), Optional.of("10.78.0.1"), Optional.empty(), extra);
+        var initOptions = new InitOptions(
+                Optional.empty(), List.of("m2"), List.of(), Optional.of("10.78.0.1"), Optional.empty(), extra);
 
         assertThat(ClusterInit.settings(FakeHostNetworks.host("m1", "10.77.0.11"), initOptions))
                 .containsAllEntriesOf(extra);
@@ -149,7 +155,8 @@ final class ClusterInitTest {
 
     @Test
     void takesNewAddressFromOptionOrFromHostName() throws Exception {
-        assertThat(withAddress("w1", Optional.of("10.77.0.11")).get("CANDIDATES")).startsWith("w1@10.77.0.11,");
+        assertThat(withAddress("w1", Optional.of("10.77.0.11")).get("CANDIDATES"))
+                .startsWith("w1@10.77.0.11,");
         assertThat(withAddress("w1", Optional.empty()).get("CANDIDATES")).startsWith("w1@10.77.0.21,");
     }
 

@@ -183,7 +183,8 @@ final class NodeJoinTest {
         Path file = directory.resolve("mfsha.cfg");
         write(file, witnessSettings());
 
-        assertThat(NewNode.plan(file, witnessSettings(), token.key(), Map.of()).unwritten()).isEmpty();
+        assertThat(NewNode.plan(file, witnessSettings(), token.key(), Map.of()).unwritten())
+                .isEmpty();
         assertThatThrownBy(() -> NewNode.plan(file, witnessSettings(), KeyFile.generate(new SecureRandom()), Map.of()))
                 .hasMessageContaining("the key of another cluster");
     }

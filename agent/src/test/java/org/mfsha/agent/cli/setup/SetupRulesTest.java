@@ -21,8 +21,13 @@ final class SetupRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"FIRST", "FIRST HAS_METADATA", "OLD_DROP_IN",
-        "FIRST MASTER_RUNS HAS_METADATA VIRTUAL_IP_AT_BOOT ADOPTION_PENDING"})
+    @ValueSource(
+            strings = {
+                "FIRST",
+                "FIRST HAS_METADATA",
+                "OLD_DROP_IN",
+                "FIRST MASTER_RUNS HAS_METADATA VIRTUAL_IP_AT_BOOT ADOPTION_PENDING"
+            })
     void acceptsHost(String facts) {
         assertThat(obstacles(facts)).isEmpty();
     }

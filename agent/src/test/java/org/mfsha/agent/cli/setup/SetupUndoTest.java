@@ -21,7 +21,8 @@ final class SetupUndoTest {
     void delayIsSetOnceAndRestoredExactly(String original) {
         String edited = ReconnectionDelay.edited(original);
 
-        assertThat(MasterConfigFile.parse(edited).value("MASTER_RECONNECTION_DELAY")).contains("1");
+        assertThat(MasterConfigFile.parse(edited).value("MASTER_RECONNECTION_DELAY"))
+                .contains("1");
         assertThat(ReconnectionDelay.edited(edited)).isEqualTo(edited);
         assertThat(ReconnectionDelay.restored(edited)).isEqualTo(original);
     }
