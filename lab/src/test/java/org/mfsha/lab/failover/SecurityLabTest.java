@@ -76,12 +76,12 @@ class SecurityLabTest extends SharedClusterTests {
     void standbyReplicatesAlthoughItsRoutesPreferAnotherSourceAddress() throws Exception {
         String destination = cluster.lab().host(leader).address();
         assertThat(cluster.mfsha(standby, "doctor").output()).doesNotContain("[not-exported]");
-        String route = "ip address add 192.0.2.9/32 dev lo && ip route add $0 src 192.0.2.9"
+        String route = "ip address add 203.0.113.9/32 dev lo && ip route add $0 src 203.0.113.9"
                 + " dev $(ip -o route get $0 | sed 's/.* dev \\([^ ]*\\).*/\\1/')";
 
         assertThat(cluster.on(standby, "sh", "-c", route, destination).exit()).isZero();
         try {
-            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[not-exported]", "192.0.2.9");
+            assertThat(cluster.mfsha(standby, "doctor").output()).contains("[not-exported]", "203.0.113.9");
             cluster.stopAgent(standby);
             Commands.run(
                     "rm",
@@ -90,7 +90,7 @@ class SecurityLabTest extends SharedClusterTests {
             cluster.lab().start(standby);
             cluster.awaitHot(standby);
         } finally {
-            cluster.on(standby, "ip", "address", "del", "192.0.2.9/32", "dev", "lo"); // Also removes the route.
+            cluster.on(standby, "ip", "address", "del", "203.0.113.9/32", "dev", "lo"); // Also removes the route.
         }
     }
 
