@@ -56,11 +56,12 @@ final class DurabilityTest {
     }
 
     @Test
-    void newKeyIsFsyncedWithItsName() throws Exception {
+    void newKeyIsFsyncedBeforeItGetsItsName() throws Exception {
         Path file = root.resolve("mfsha.key");
 
         assertThat(DiskTrace.of(() -> KeyFile.create(file, new SecureRandom())).synced())
-                .containsExactly(file, root);
+                .containsExactly(root.resolve("mfsha.key.new"), root);
+        assertThat(root.toFile().list()).containsExactly("mfsha.key");
     }
 
     /** The modification time is the version of the charts, so an empty file would never be replaced. */
