@@ -179,7 +179,7 @@ class FirstMonthLabTest {
         }
         hosts.awaitReboot("m1", "true");
         hosts.awaitReboot("m2", SWAP_DISKS);
-        awaitStatus("m1", "(?s)Leader: +NONE.*no-voter-state] ignoring messages from 10.77.0.12");
+        awaitStatus("m1", "(?s)Leader: +NONE.*no-voter-state] m2: ignoring messages from 10.77.0.12");
         assertThat(shell("m1", "systemctl list-jobs")).contains("mnt-mfs.mount", "app.service");
         hosts.crash("m2");
 
