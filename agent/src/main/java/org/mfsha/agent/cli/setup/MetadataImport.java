@@ -1,8 +1,8 @@
 package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.config.Config;
@@ -10,7 +10,6 @@ import org.mfsha.agent.master.ImportPermit;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.master.PendingAdoption;
-import org.mfsha.agent.storage.VoterStateFile;
 
 /** Grants the {@link ImportPermit} for {@code mfsha init --import}. */
 public final class MetadataImport {
@@ -34,22 +33,24 @@ public final class MetadataImport {
      */
     public static Optional<String> warning(Config config) throws IOException {
         ImportPermit permit = ImportPermit.of(config);
-        Path voterState = permit.dataPath().resolve("voter-state");
-        if (Files.exists(voterState)
-                && new VoterStateFile(voterState).load().accepted().epoch() > 0) {
+        if (HostSetup.hasHadLeader(permit.dataPath())) {
             throw new IOException("this cluster has already had a leader, so it cannot import metadata");
         }
         if (!config.cluster().self().kind().hasReplica()) {
             throw new IOException("a witness cannot import metadata: run this command on a candidate");
         }
         Optional<String> edit = PendingAdoption.of(config).exists() ? BootEdit.required(config) : Optional.empty();
-        if (edit.isPresent()) {
-            return edit.map(text -> "The network is not ready for a takeover. " + text);
+        return warning(edit, permit);
+    }
+
+    /** Combines the warnings, because one confirmation accepts all risks. The loss of data comes last. */
+    static Optional<String> warning(Optional<String> bootEdit, ImportPermit permit) {
+        List<String> warnings = new ArrayList<>();
+        bootEdit.ifPresent(text -> warnings.add("The network is not ready for a takeover. " + text));
+        if (permit.isOutdated()) {
+            warnings.add("The metadata in " + permit.installation() + " is OUTDATED: a cluster has served since it"
+                    + " was written. If you import it, all changes of that cluster are LOST.");
         }
-        if (!permit.isOutdated()) {
-            return Optional.empty();
-        }
-        return Optional.of("The metadata in " + permit.installation() + " is OUTDATED: a cluster has served since it"
-                + " was written. If you import it, all changes of that cluster are LOST.");
+        return warnings.isEmpty() ? Optional.empty() : Optional.of(String.join("\n", warnings));
     }
 }

@@ -52,6 +52,7 @@ final class RealLeavingHost implements LeavingHost {
         return hasSystemd() && config.master().cfg().equals(ConfigReader.DEFAULT_FILE.resolveSibling("mfsmaster.cfg"));
     }
 
+    /** Unlike {@link Programs#run}, this shows mfsmaster's messages at once, and waits while it loads the metadata. */
     @Override
     public String run(String... command) throws IOException, InterruptedException {
         Process process = Programs.builder(command)
