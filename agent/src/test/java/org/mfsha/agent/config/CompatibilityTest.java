@@ -52,9 +52,9 @@ import tools.jackson.jr.ob.JSON;
  * does not produce with the classes that read them here.
  */
 final class CompatibilityTest {
-    private static final String PREVIOUS = "0.4.0";
+    private static final String PREVIOUS = "0.5.0";
 
-    private static final String CURRENT = "0.5.0";
+    private static final String CURRENT = "0.6.0";
     private static final Path RELEASES = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases");
 
     static Stream<Path> supportedReleases() {
@@ -62,7 +62,7 @@ final class CompatibilityTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", PREVIOUS, CURRENT})
+    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", PREVIOUS, CURRENT})
     void readsArchiveAndKeyFileOfEveryRelease(String version, @TempDir Path directory) throws Exception {
         Path stored = RELEASES.resolve(version);
         Catalogue catalogue = Catalogue.ofNode(stored.resolve("data"));
@@ -84,10 +84,7 @@ final class CompatibilityTest {
         Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
 
         assertThat(config.cluster().self().name()).isEqualTo("m1");
-        assertThat(config.warnings())
-                .filteredOn(warning -> warning.message().contains("is ignored"))
-                .hasSize(release.endsWith(PREVIOUS) ? 2 : 0)
-                .noneMatch(ConfigProblem::critical);
+        assertThat(config.warnings()).noneMatch(warning -> warning.message().contains("is ignored"));
     }
 
     @ParameterizedTest
