@@ -137,6 +137,9 @@ public record SmallSite(
         host.namespace().killAll();
         lab.awaitChunkserverDisks(TIMEOUT);
         host.namespace().delete();
+        // The leader sends its list of connections once a second (ConnectionMonitor), and no status shows that list.
+        // Until the next one arrives, a successor would wait for this chunkserver as for one that has just failed.
+        Thread.sleep(Duration.ofSeconds(2));
     }
 
     @Override
