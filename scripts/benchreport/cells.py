@@ -63,6 +63,7 @@ class Cell:
     """Holds the published trials of one cell. `trials` is empty if all trials have failed."""
 
     def __init__(self, records):
+        self.records = records
         self.trials = published(records)
         self.first_series = [each for each in records if each["series"] == 1 and each["outcome"] == "ok"]
         newest = (self.trials or records)[-1]
@@ -72,6 +73,11 @@ class Cell:
         self.commits = list(dict.fromkeys(trial["commit"] for trial in self.trials))
         self.timed_out = sum(trial["outcome"] == "timed-out" for trial in self.trials)
         self.failed = sum(each["outcome"] == "failed" and each["series"] >= newest["series"] for each in records)
+
+    def measured_in(self, wanted):
+        """Returns the cell with only the trials of one `environment`, or None if there are none."""
+        records = [each for each in self.records if environment(each) == wanted]
+        return Cell(records) if published(records) else None
 
     def stalls(self):
         """Returns the slowest operation of each trial, in milliseconds."""

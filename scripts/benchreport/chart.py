@@ -21,8 +21,8 @@ def draw(data):
     stalls, notes = {}, {}
     for name in CELLS:
         try:
-            if data.is_comparable(data.cell(name)):
-                stalls[name] = median(data.cell(name).stalls())
+            if cell := data.comparable(name):
+                stalls[name] = median(cell.stalls())
             else:
                 notes[name] = NOT_COMPARABLE
         except NoData:
@@ -42,7 +42,7 @@ def draw(data):
             length = LONGEST_BAR * stalls[name] / max(1, *stalls.values())
             color = "#0969da" if tool == "mfsha" else "#8c959f"
             parts.append(f'<rect x="{BAR_START}" y="{y - 14}" width="{length:.1f}" height="18" fill="{color}"/>')
-            parts.append(text(BAR_START + length + 8, y, Figures(data).stall(name), bold * (tool == "mfsha")))
+            parts.append(text(BAR_START + length + 8, y, Figures(data).compared_stall(name), bold * (tool == "mfsha")))
     return image(title, y + 20, parts)
 
 

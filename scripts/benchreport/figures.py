@@ -6,7 +6,7 @@ from operator import getitem
 from statistics import median
 
 from . import registration
-from .cells import BadInput, NoData
+from .cells import BadInput, NoData, environment
 
 HEADLINE = "mfsha-host-loss-10m"
 NOT_COMPARABLE = "not measured on the same machine and MooseFS version"
@@ -16,6 +16,11 @@ CHUNK_COPIES = 2
 def seconds(ms):
     """Formats milliseconds as seconds, with fewer decimal places for longer times."""
     return f"{ms / 1000 + 1e-9:.{2 if ms < 995 else 1 if ms < 99_950 else 0}f}"
+
+
+def median_stall(cell):
+    """Formats the median of a cell's stalls."""
+    return f"{cell.bound()}{seconds(median(cell.stalls()))} s"
 
 
 def middle(values):
@@ -45,10 +50,18 @@ class Data:
     def of_kind(self, kind):
         return [cell for cell in self.cells.values() if cell.kind == kind and cell.trials]
 
-    def is_comparable(self, cell):
-        """Returns whether a cell shares the machine and MooseFS version of the headline, or else of the first cell."""
-        reference = min(self.of_kind("stall"), key=lambda each: each.name != HEADLINE)
-        return cell.environment == reference.environment
+    def comparable(self, name):
+        """Returns a cell as measured in the environment of the comparison, or None if it never ran there.
+
+        That is the headline's environment that has the most results of the other tools, and the newest of several.
+        Measuring only mfsha on another machine therefore leaves the comparison as it was.
+        """
+        cell, cells = self.cell(name), self.of_kind("stall")
+        reference = min(cells, key=lambda each: each.name != HEADLINE)
+        candidates = dict.fromkeys(environment(record) for record in reversed(reference.records))
+        rivals = [each for each in cells if each.parameters["tool"] != "mfsha"]
+        best = max(candidates, key=lambda each: sum(other.environment == each for other in rivals))
+        return cell.measured_in(best)
 
     def loads(self, operation, connections, idle, cell="overhead"):
         """Returns one load of the overhead cell from each trial. Old trials had no idle connections."""
@@ -105,12 +118,17 @@ class Figures:
 
     def stall(self, name):
         """The median of a cell's stalls."""
-        cell = self._data.cell(name)
-        return f"{cell.bound()}{seconds(median(cell.stalls()))} s"
+        return median_stall(self._data.cell(name))
 
     def compared_stall(self, name):
         """The same, for a text that compares it with the headline."""
-        return self.stall(name) if self._data.is_comparable(self._data.cell(name)) else NOT_COMPARABLE
+        cell = self._data.comparable(name)
+        return median_stall(cell) if cell else NOT_COMPARABLE
+
+    def compared_source(self, name):
+        """The commits and the environment of the trials that `compared_stall` uses."""
+        cell = self._data.comparable(name)
+        return f"commit {', '.join(each[:8] for each in cell.commits)} on {cell.environment}" if cell else NOT_COMPARABLE
 
     def first_stall(self, name):
         """The median stall of a cell's first series, with its commit and its number of trials."""

@@ -188,6 +188,18 @@ class ReportIT {
     }
 
     @Test
+    void comparisonMovesToAnotherMachineOnlyWithTheOtherTools() throws Exception {
+        append(MFSHA, trial(MFSHA, 1, 1000), trial(MFSHA, 2, 1500).replace("EPYC", "Xeon"));
+        append(HOW_TO, trial(HOW_TO, 1, 40_000));
+        assertThat(report()).contains(">1.5 s<", ">40.0 s<");
+        assertThat(chart).content().contains(">1.0 s<", ">40.0 s<").doesNotContain("1.5 s");
+
+        append(HOW_TO, trial(HOW_TO, 2, 60_000).replace("EPYC", "Xeon"));
+        report();
+        assertThat(chart).content().contains(">1.5 s<", ">60.0 s<");
+    }
+
+    @Test
     void chartHasLabelledBarsOnALinearScale() throws Exception {
         append(MFSHA, trial(MFSHA, 1, 4000));
         append(HOW_TO, trial(HOW_TO, 1, 40_000));
