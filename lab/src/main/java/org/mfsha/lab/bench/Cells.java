@@ -25,7 +25,7 @@ final class Cells {
     private static final int FAULTS_PER_TRIAL = 10;
 
     /** The cells that the report compares with each other. They must come from one machine. */
-    static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
+    private static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
             .flatMap(files -> Stream.of(Tool.values()).map(tool -> stall(tool, Case.HOST_LOSS, files, 4, 2, "")))
             .toList();
 

@@ -122,17 +122,14 @@ final class Planner {
             return Optional.of(
                     "failed " + MAX_FAILURES_PER_CELL + " times; see the notes in its file and build/bench/logs");
         }
-        boolean compared = Cells.COMPARISON.contains(cell);
-        for (Cell other : compared ? Cells.COMPARISON : List.of(cell)) {
-            Optional<TrialRecord> foreign =
-                    inSeries(other, series(other)).filter(this::isForeign).findFirst();
-            if (foreign.isPresent()) {
-                return Optional.of(other.name() + " was measured on "
-                        + foreign.get().origin().platform() + ", but this is " + origin.platform()
-                        + "; run `make bench NEW=1 CELLS=" + (compared ? "comparison" : cell.name()) + "`");
-            }
+        Optional<TrialRecord> foreign =
+                inSeries(cell, series(cell)).filter(this::isForeign).findFirst();
+        if (foreign.isEmpty()) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        String platform = foreign.get().origin().platform();
+        return Optional.of(cell.name() + " was measured on " + platform + ", but this is " + origin.platform()
+                + "; run `make bench NEW=1 CELLS=" + cell.name() + "`");
     }
 
     /** Returns the longest recorded duration, or the median if the preceding trial has done the cell's set-up. */

@@ -119,14 +119,15 @@ class PlannerTest {
     }
 
     @Test
-    void comparedCellsComeFromOneMachine() throws IOException {
+    void trialsOfASeriesComeFromOneMachine() throws IOException {
         invoke("how-to-host-loss-1m", HERE, false, 99, OK);
+        invoke("mfsha-host-loss-1m", HERE, false, 2, OK);
         Origin other = origin("a", 64);
-        Planner planner = planner("mfsha-host-loss-1m", other, true);
+        Planner planner = planner("mfsha-host-loss-1m", other, false);
         assertThat(planner.next(500)).isEmpty();
         assertThat(planner.obstacle(planner.remaining().getFirst()).orElseThrow())
-                .contains("NEW=1 CELLS=comparison");
-        assertThat(invoke("comparison", other, true, 99, OK)).hasSize(45);
+                .contains("NEW=1 CELLS=mfsha-host-loss-1m");
+        assertThat(invoke("mfsha-host-loss-1m", other, true, 99, OK)).hasSize(5);
     }
 
     @Test
