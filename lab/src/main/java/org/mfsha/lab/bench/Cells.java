@@ -24,7 +24,7 @@ final class Cells {
     private static final int LOSS_TRIALS = 4;
     private static final int FAULTS_PER_TRIAL = 10;
 
-    /** The cells that the report compares with each other. They must come from one machine. */
+    /** The cells that the report compares with each other. It uses only their results from one machine. */
     private static final List<Cell> COMPARISON = Stream.of(10 * MILLION, MILLION, 20_000L)
             .flatMap(files -> Stream.of(Tool.values()).map(tool -> stall(tool, Case.HOST_LOSS, files, 4, 2, "")))
             .toList();
