@@ -39,6 +39,9 @@ class LostClientLabTest extends RecoveryTests {
     /** The proxy waits for the owner of a chunk lock for 81 s. */
     private static final Duration LOCK_WAIT = Duration.ofMinutes(2);
 
+    /** The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s. */
+    private static final Duration SESSION_LIST_DELAY = Duration.ofSeconds(18);
+
     /** Runs first, because it expects that no session is reported. */
     @Test
     @Order(1)
@@ -51,14 +54,16 @@ class LostClientLabTest extends RecoveryTests {
             cluster.lab().kill("client2", new ProcessSelector.Named("mfsmount"));
             Await.until(
                     "the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
-            // The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s.
-            Thread.sleep(Duration.ofSeconds(18));
+            Thread.sleep(SESSION_LIST_DELAY);
             second = cluster.lab().mount("client2");
             cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
 
             cluster.lab().powerOff(leader);
             appendAndAssertNoWarning(log, "a host loss");
             resetSharedCluster();
+            if (cluster.lab().host(leader).moosefs().version().major() < 4) {
+                Thread.sleep(SESSION_LIST_DELAY); // The new standby has no list yet.
+            }
             cluster.lab().switchover(Optional.empty());
             appendAndAssertNoWarning(log, "a switchover");
         }
