@@ -24,6 +24,7 @@ static int read_test_clock(clockid_t clock __attribute__((unused)), struct times
 #include "check.h"
 
 #include <netinet/tcp.h>
+#include <sys/time.h>
 
 #define TIMEOUT_MILLIS 60000
 #define MAX_PEERS 4
@@ -212,9 +213,22 @@ static inline int64_t log_entry(void) {
     return next_version;
 }
 
+/*
+ * libFuzzer looks for a hanging input with a periodic SIGALRM (FuzzerUtilPosix.cpp, SetTimer). That signal would make
+ * the fixture's connect or poll fail with EINTR. If each input restarts the timer, only a hanging one gets the signal.
+ * Without libFuzzer, the timer stays off.
+ */
+static void restart_fuzzer_timer(void) {
+    struct itimerval timer;
+    CHECK(getitimer(ITIMER_REAL, &timer) == 0);
+    timer.it_value = timer.it_interval;
+    CHECK(setitimer(ITIMER_REAL, &timer, NULL) == 0);
+}
+
 /* Starts an interposer that has connected to the agent, but has not received the pages. Its first entry is 100. */
 static void start_unattached(void) {
     char directory[] = "/tmp/mfsha-interposer-XXXXXX", path[64];
+    restart_fuzzer_timer();
     for (int role = METALOGGER; role <= CHUNKSERVER; role++) {
         listeners[role] = bound_socket(SOCK_STREAM);
         CHECK(listen(listeners[role], MAX_PEERS) == 0);
