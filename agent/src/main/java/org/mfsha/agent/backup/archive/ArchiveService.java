@@ -138,9 +138,10 @@ public final class ArchiveService implements AutoCloseable {
     /** Runs the archiving and pruning that is due. Failures are reported through {@link #problems()}. */
     void poll() {
         Path pinned = archive.root().resolve("pinned-checkpoint");
+        Optional<ActiveFiles> active = Optional.empty();
         try {
             Files.deleteIfExists(pinned);
-            Optional<ActiveFiles> active = source.activeFiles()
+            active = source.activeFiles()
                     .filter(each -> !each.lineage().records().isEmpty());
             if (active.isPresent()) {
                 // The checkpoint is fsynced first, because older entries may be deleted only when it is durable. It is
@@ -152,7 +153,9 @@ public final class ArchiveService implements AutoCloseable {
                 prune(config); // Without free disk space, this node might never be able to build a replica.
             }
         } catch (IOException | RuntimeException e) {
-            if (!executor.isShutdown()) {
+            if (active.filter(this::wasReplaced).isPresent()) {
+                LOG.log(Level.INFO, "the replica was replaced while it was being archived: {0}", Failures.message(e));
+            } else if (!executor.isShutdown()) {
                 LOG.log(Level.WARNING, "could not update the archive", e);
                 problems = List.of(ProblemId.ARCHIVE_FAILED.local(
                         "could not update the archive in " + archive.root(),
@@ -160,6 +163,17 @@ public final class ArchiveService implements AutoCloseable {
                         "check the disk and its free space"));
             }
         }
+    }
+
+    /**
+     * Returns whether the node has moved a replica away and now uses another one. A later poll archives the remaining
+     * entries of the old replica from the {@link Quarantine}.
+     */
+    private boolean wasReplaced(ActiveFiles files) {
+        return Files.notExists(files.replicaDir())
+                && source.activeFiles()
+                        .filter(current -> !current.replicaDir().equals(files.replicaDir()))
+                        .isPresent();
     }
 
     private List<Problem> maintain(ActiveFiles active, MetadataFile checkpoint, Config settings) throws IOException {

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.storage.DiskTrace;
@@ -116,6 +118,34 @@ class ArchiveServiceTest {
 
         assertThat(bytesWhilePaused).containsExactly(0L, 0L, 0L);
         assertThat(archived()).containsExactly("checkpoint 10", "entries 10-20");
+    }
+
+    /** A former leader replaces its replica just when the end of its registration lets the archiving continue. */
+    @Tag("root")
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void replicaThatIsMovedDuringAPollIsAProblemOnlyIfItWasNotReplaced(boolean isReplaced) throws IOException {
+        Path previous = replicaDir;
+        registrationDuration = () -> {
+            registrationDuration = Optional::empty;
+            try {
+                if (isReplaced) {
+                    switchToNewReplica(20, 30);
+                }
+                store.archive(previous, "replaced");
+            } catch (IOException e) {
+                throw new AssertionError(e);
+            }
+            return Optional.empty();
+        };
+
+        poll(2);
+
+        assertThat(service.problems()).hasSize(isReplaced ? 0 : 1);
+        if (isReplaced) {
+            poll(2);
+            assertThat(archived()).contains("entries 10-20");
+        }
     }
 
     @Test
