@@ -30,6 +30,7 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.failover.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.moosefs.takeover.clients.InheritedState;
 
 /**
  * Tests the recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The
@@ -139,6 +140,43 @@ class RecoveryLabTest extends RecoveryTests {
         });
 
         assertThat(read.getFirst().get(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)).isEqualTo(CONTENT);
+    }
+
+    /**
+     * The first takeover reserves inode numbers with SNAPSHOT entries. If the second one took these for a client's
+     * snapshot, the write would wait for the idle mount for 81 s.
+     */
+    @Tag("long")
+    @Test
+    void writeTakesItsLockOverAfterTwoCrashesWhileAnotherMountHasTheFileOpen() throws Exception {
+        awaitRecovery();
+        Files.writeString(first.resolve("locked"), "old");
+        awaitReplication();
+        try (FileChannel file = FileChannel.open(first.resolve("locked"), WRITE);
+                FileChannel idle = FileChannel.open(second.resolve("locked"))) {
+            String lockEntry = "|WRITE(" + Files.getAttribute(first.resolve("locked"), "unix:ino") + ",";
+            long earlier = countEntries(lockEntry);
+            dropOutput(leader, "tcp sport 9421 @ih,0,32 435"); // The reply to WRITE_CHUNK.
+            Future<?> write = start(() -> {
+                append(file, CONTENT).force(true);
+                return file;
+            });
+            Await.until("the lock to reach the standby", Cluster.TIMEOUT, () -> countEntries(lockEntry) > earlier);
+            freezeChunkservers();
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            long interim = cluster.awaitLeaderAbove(epoch).epoch();
+            revertFault(leader);
+            cluster.awaitHot(leader);
+            cluster.lab().kill(standby, ProcessSelector.MFSMASTER);
+            cluster.awaitLeaderAbove(interim);
+            assertThat(write).isNotDone();
+            thawChunkservers();
+
+            write.get(InheritedState.MAX_WRITE_SECONDS / 2, TimeUnit.SECONDS);
+            assertThat(second.resolve("locked")).hasContent(CONTENT);
+            assertThat(firstByte(idle)).isEqualTo(CONTENT.charAt(0));
+            assertThat(new ChunkCopies(cluster.lab()).contentMismatches()).isEmpty();
+        }
     }
 
     @Tag("long")

@@ -25,6 +25,7 @@ import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.commands.ChunkLockTracker;
 import org.mfsha.moosefs.takeover.ids.ChunkIdTracker;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.ids.TestReservations;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 class TakeoverEntriesTest {
@@ -336,6 +337,18 @@ class TakeoverEntriesTest {
         assertThat(plannedEntries(plannerAfter(
                         Map.of(), "995|WRITE(5,0,1,1):77", "996|SNAPSHOT(5,1,n,0,0,0,[0],18):1,2,3,4,5,6")))
                 .isEmpty();
+    }
+
+    @Test
+    void inodeReservationOfAnEarlierTakeoverSharesNoLockedChunk() throws Exception {
+        TakeoverEntries planner = plannerAfter(Map.of(), "995|ACQUIRE(1,5)", "995|WRITE(5,0,1,1):77");
+        for (String operation : TestReservations.operations(1_000)) {
+            planner.accept(new ChangelogEntry(planner.nextVersion(), "996|" + operation));
+        }
+
+        assertThat(planWithProxy(planner).inherited().writes())
+                .extracting(OpenWrite::shared)
+                .containsExactly(false);
     }
 
     @Test

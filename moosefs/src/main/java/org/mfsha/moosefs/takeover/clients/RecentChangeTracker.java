@@ -17,6 +17,7 @@ import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
+import org.mfsha.moosefs.takeover.tracking.ReservationDetector;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
 import org.mfsha.moosefs.wire.ReplyRecord;
 
@@ -70,6 +71,7 @@ public final class RecentChangeTracker implements Tracker {
 
     private final ReceivedReplies replies = new ReceivedReplies();
     private final ChangeHistory history = new ChangeHistory();
+    private final ReservationDetector reservation = new ReservationDetector();
     private long lastSeconds;
     private long servedSeconds;
 
@@ -89,11 +91,14 @@ public final class RecentChangeTracker implements Tracker {
         Optional<Recreation> previous = recreation;
         recreation = Optional.empty();
         Effect effect = history.accept(entry, servedSeconds);
+        boolean reservesInodes = reservation.accept(entry);
         switch (entry.operation().onFiles()) {
             case APPEND, MOVE, UNLINK, SYMLINK, LINK -> apply(effect, entry.version());
             case CREATE -> created(effect.creates().orElseThrow(), entry.numericResult());
             case SNAPSHOT -> {
-                if (entry.number(0) != 0) {
+                if (entry.number(0) != 0 && reservesInodes) {
+                    apply(effect, entry.version());
+                } else if (entry.number(0) != 0) {
                     removals.clear(); // A snapshot can create any name in existing directories.
                 } else if ((entry.number(3) & FORCE_REMOVAL) == 0) {
                     // This is mfsrmsnapshot without -f. With -f, the name may still exist afterwards.

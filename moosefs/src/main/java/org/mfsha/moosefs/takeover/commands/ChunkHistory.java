@@ -17,6 +17,7 @@ import org.mfsha.moosefs.files.ChangelogOperation.OnOpenFiles;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.layout.FileChunks;
+import org.mfsha.moosefs.takeover.tracking.ReservationDetector;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
@@ -81,12 +82,12 @@ final class ChunkHistory {
             this.operation = operation;
         }
 
-        private void accept(ParsedEntry entry) throws MetadataException {
+        private void accept(ParsedEntry entry, boolean reservesInodes) throws MetadataException {
             if (entry.version() < operation.entryVersion()) {
                 follow(entry);
             } else if (entry.version() == operation.entryVersion()) {
                 previous = current;
-            } else {
+            } else if (!reservesInodes) {
                 watch(entry);
             }
         }
@@ -279,14 +280,16 @@ final class ChunkHistory {
      * read, because any later entry can show that an undo is unsafe.
      */
     private void follow(long fromVersion, List<Trace> started) throws IOException {
+        var reservation = new ReservationDetector();
         source.readEntries(fromVersion, entry -> {
             if (lostEntries.contains(entry.version())) {
                 return;
             }
             try {
                 ParsedEntry parsed = ParsedEntry.parse(entry);
+                boolean reservesInodes = reservation.accept(parsed);
                 for (Trace trace : started) {
-                    trace.accept(parsed);
+                    trace.accept(parsed, reservesInodes);
                 }
             } catch (MetadataException _) {
                 started.forEach(trace -> trace.acceptUnknown(entry));

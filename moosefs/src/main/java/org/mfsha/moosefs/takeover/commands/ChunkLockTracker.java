@@ -22,6 +22,7 @@ import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
+import org.mfsha.moosefs.takeover.tracking.ReservationDetector;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -85,6 +86,7 @@ public final class ChunkLockTracker implements Tracker {
             .thenComparingLong(ChunkLock::chunkId));
 
     private final OpenInodes openInodes;
+    private final ReservationDetector reservation = new ReservationDetector();
 
     /**
      * The file length that the last changelog entry set, or 0 if it set none. The end of a write logs LENGTH directly
@@ -132,6 +134,7 @@ public final class ChunkLockTracker implements Tracker {
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
+        boolean reservesInodes = reservation.accept(entry);
         switch (entry.operation().onChunks()) {
             case WRITE -> lock(entry, ChunkLock.Cause.WRITE);
             case TRUNCATE -> lock(entry, ChunkLock.Cause.TRUNCATE);
@@ -141,7 +144,11 @@ public final class ChunkLockTracker implements Tracker {
             }
             case DELETE -> remove(entry.number(0));
             case ROLL_BACK -> remove(entry.number(3));
-            case SHARE -> markShared(unshared);
+            case SHARE -> {
+                if (!reservesInodes) {
+                    markShared(unshared);
+                }
+            }
             case SET_LENGTH -> {
                 onLengthChanged(entry.number(0), entry.number(1));
                 lastLengthInode = entry.number(0);

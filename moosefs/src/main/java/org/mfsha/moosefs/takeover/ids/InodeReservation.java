@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
+import org.mfsha.moosefs.takeover.tracking.ReservationDetector;
 
 /**
  * Generates changelog operations that allocate the lowest free inode numbers and delete them again. mfsmaster reuses
@@ -17,6 +18,8 @@ import org.mfsha.moosefs.takeover.TakeoverEntries;
  * <p>The operations repeatedly copy and remove one small tree of named pipes, so that mfsmaster needs memory only for
  * its list of deleted inodes. Patterns can protect a created object from removal, but do not apply to copies, and the
  * replay of UNLINK ignores the protection (fs_univ_create and fs_univ_unlink, 4.59.2).
+ *
+ * <p>{@link ReservationDetector} must recognize every operation, or the next takeover takes it for a client's.
  */
 public final class InodeReservation {
     /**

@@ -19,6 +19,7 @@ import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
 import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.ids.TestReservations;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 
 final class RecentChangeTrackerTest {
@@ -149,6 +150,14 @@ final class RecentChangeTrackerTest {
         log("UNLINK(4,x):9", "SESDISCONNECTED(1)", "CREATE(4,x,1,420,18,0,0,0):10", "ACQUIRE(2,10)", "ACQUIRE(1,10)");
 
         assertThat(changes().answered().test(1L, new Name(4, "x"))).isFalse();
+    }
+
+    @Test
+    void keepsRemovalAcrossTheInodeReservationOfATakeover() throws IOException {
+        log("UNLINK(4,x):9", "CREATE(4,x,1,420,18,0,0,0):10", "ACQUIRE(2,10)");
+        log(TestReservations.operations(1_000).toArray(String[]::new));
+
+        assertThat(changes().removals()).containsEntry(new Name(4, "x"), OptionalLong.of(2));
     }
 
     @Test

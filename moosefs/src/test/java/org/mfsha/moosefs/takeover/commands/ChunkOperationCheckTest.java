@@ -32,6 +32,7 @@ import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution.Undone;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
 import org.mfsha.moosefs.takeover.ids.LostTail;
+import org.mfsha.moosefs.takeover.ids.TestReservations;
 import org.mfsha.moosefs.testing.TestMetadataFiles;
 import org.mfsha.moosefs.wire.ChunkserverProbe.Presence;
 
@@ -272,6 +273,14 @@ class ChunkOperationCheckTest {
 
         assertThat(resolve(ABSENT, ABSENT).entries()).containsExactly("ROLLBACK(5,1,1000,2000)");
         assertThat(entriesRead).isEqualTo(ChunkHistory.RECENT_ENTRIES + 1);
+    }
+
+    @Test
+    void needsNoRestoreAfterTheInodeReservationOfAnEarlierTakeover() throws IOException {
+        log(DUPLICATION + " " + String.join(" ", TestReservations.operations(1_000)));
+
+        assertThat(resolve(ABSENT, ABSENT).entries()).containsExactly("ROLLBACK(5,1,70,2000)");
+        assertThat(restores).isEmpty();
     }
 
     @Test
