@@ -120,7 +120,7 @@ class ArchiveServiceTest {
         assertThat(archived()).containsExactly("checkpoint 10", "entries 10-20");
     }
 
-    /** A former leader replaces its replica just when the end of its registration lets the archiving continue. */
+    /** Archiving pauses during chunk registration. A former leader may replace its replica just as that pause ends. */
     @Tag("root")
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

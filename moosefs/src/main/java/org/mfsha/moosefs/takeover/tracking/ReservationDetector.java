@@ -25,10 +25,13 @@ public final class ReservationDetector {
     /** TYPE_DIRECTORY (MFSCommunication.h). */
     private static final String DIRECTORY = "2";
 
-    /** A reservation creates 69 objects singly. This limit bounds the memory that an imitation can take. */
+    /** Limits the size of {@link #inodes} if a client imitates a reservation. A real one needs 69. */
     private static final int MAX_INODES = 128;
 
-    /** The result of a SNAPSHOT has the XOR of the inode numbers, four counts of other objects, and the new objects. */
+    /**
+     * The result of a SNAPSHOT has six numbers: the XOR of the inode numbers, four counts of objects that are not new,
+     * and the count of new objects.
+     */
     private static final int NEW_OBJECTS_INDEX = 5;
 
     private static final List<Long> NO_OTHER_OBJECTS = List.of(0L, 0L, 0L, 0L);
