@@ -133,10 +133,8 @@ class RecordedRepliesLabTest extends LostReplyTests {
         add("snapshot", single, in -> tools().run("mfsmakesnapshot", in + "/file", in + "/backup"));
         startChanges();
         assertAllSucceed();
-        // The recovery waits for this mount, because it may resend its change.
-        Path absent = newMount();
-        Files.createTempDirectory(absent, "absent");
-        cluster.lab().freeze("client1", (_, process) -> process.arguments().contains(absent.toString()));
+        // The recovery waits a minute for this chunkserver. For an absent mount, it may wait only 3 s.
+        cluster.lab().freeze("cs1", ProcessSelector.ALL);
         try {
             loseLeader();
             Files.delete(home.resolve("lock"));
@@ -147,7 +145,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
             assertAllSucceed();
             assertThat(cluster.recovery().active()).isTrue();
         } finally {
-            cluster.lab().thaw("client1", ProcessSelector.ALL);
+            cluster.lab().thaw("cs1", ProcessSelector.ALL);
         }
         assertThat(home.toFile().list()).containsExactlyInAnyOrder("file", "backup", "lock");
         assertThat(home.resolve("backup/file")).exists();
