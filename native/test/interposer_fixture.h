@@ -216,13 +216,15 @@ static inline int64_t log_entry(void) {
 /*
  * libFuzzer looks for a hanging input with a periodic SIGALRM (FuzzerUtilPosix.cpp, SetTimer). That signal would make
  * the fixture's connect or poll fail with EINTR. If each input restarts the timer, only a hanging one gets the signal.
- * Without libFuzzer, the timer stays off.
+ * The other test programs use the same timer for alarm(), which has no interval and must keep running (setitimer(2)).
  */
 static void restart_fuzzer_timer(void) {
     struct itimerval timer;
     CHECK(getitimer(ITIMER_REAL, &timer) == 0);
-    timer.it_value = timer.it_interval;
-    CHECK(setitimer(ITIMER_REAL, &timer, NULL) == 0);
+    if (timerisset(&timer.it_interval)) {
+        timer.it_value = timer.it_interval;
+        CHECK(setitimer(ITIMER_REAL, &timer, NULL) == 0);
+    }
 }
 
 /* Starts an interposer that has connected to the agent, but has not received the pages. Its first entry is 100. */

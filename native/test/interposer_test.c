@@ -750,6 +750,11 @@ static void entries_and_replies_from_before_the_attachment_are_held(void) {
     CHECK(got(client, "reply:2"));
 }
 
+/* Without the alarm that run() sets, a test that hangs would never fail. */
+static void fixture_leaves_the_alarm_of_the_test_running(void) {
+    CHECK(alarm(TIMEOUT_MILLIS / 1000) > 0);
+}
+
 static void run(const char *name, void (*test)(void), bool attached) {
     char directory[] = "/tmp/mfsha-interposer-XXXXXX";
     printf("%s\n", name);
@@ -775,6 +780,7 @@ static void run(const char *name, void (*test)(void), bool attached) {
 #define RUN_UNATTACHED(test) run(#test, test, false)
 
 int main(void) {
+    RUN(fixture_leaves_the_alarm_of_the_test_running);
     RUN(reply_waits_for_exactly_the_entries_before_it);
     RUN(reply_waits_for_all_awaited_standbys_and_for_no_other);
     RUN(limit_releases_replies_only_after_the_unlock);
