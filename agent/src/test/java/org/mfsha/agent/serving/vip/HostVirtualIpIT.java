@@ -45,8 +45,9 @@ final class HostVirtualIpIT {
         host.run(() -> {
             shell("ip rule add to 10.0.0.101 lookup 167772261 priority 1"); // Another file system.
             String before = shell(LIST_ALL);
+            // Protocol 6 is TCP. The name would need /etc/protocols, which a minimal Debian lacks.
             shell("""
-                    rule() { ip rule add "$@" ipproto tcp lookup 167772260 priority 1 protocol kernel; }
+                    rule() { ip rule add "$@" ipproto 6 lookup 167772260 priority 1 protocol kernel; }
                     ip route add local default dev lo table 167772260 proto kernel
                     rule from 10.0.0.100 iif lo sport 19421
                     rule to 10.0.0.100 iif lo dport 19421
