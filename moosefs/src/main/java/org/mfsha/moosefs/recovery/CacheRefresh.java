@@ -1,32 +1,37 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.BitSet;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.PrimitiveIterator;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
- * Sends cache invalidations to one reconnected mount, and estimates when the mount has applied them. Not thread-safe.
+ * Sends cache invalidations to one reconnected mount. Not thread-safe.
  *
- * <p>If the proxy does not know what has changed, it invalidates every chunk of every open file. It must first ask the
- * master for each chunk's id, because the mount copies the id of an invalidation into its cache of chunk locations.
- * These queries use the mount's own connection, so their replies are in order with the master's notifications.
+ * <p>The mount applies them in their order on a separate thread, and does not confirm them (extrapackets.c, 3.0.117 and
+ * 4.59.2). That thread also waits for each page that the kernel is reading, so it can be late by any time. The
+ * invalidations therefore state nothing about a file, neither a chunk nor a length ({@link Messages#invalidation}).
  *
- * <p>Only a notification of the file's length drops the pages that a truncation has removed. It would also hide the
- * mount's own buffered data beyond that length. It is therefore sent only for files that the mount does not write:
- * when the mount has had time to resend its writes, or earlier if it requests a lock.
+ * <p>If the proxy does not know what has changed, it invalidates all open files. It asks the master for the length of
+ * each, only to learn how many invalidations the file needs.
  *
- * <p>The mount applies invalidations in their order on a separate thread, and does not confirm them (extrapackets.c,
- * 3.0.117 and 4.59.2). That thread also waits for each page that the kernel is reading.
+ * <p>A request for a file lock waits for the estimated time in which the mount applies the invalidations of that file.
+ * If the estimate is too short, the holder of the lock can read what another mount has since overwritten. Plain MooseFS
+ * has the same race with its own invalidations. No other request depends on the estimate.
  */
 final class CacheRefresh {
     /** The time for the mount's thread to be scheduled on a busy host. */
@@ -40,203 +45,177 @@ final class CacheRefresh {
     /** Half of the requests that the interposer follows for one client (MAX_THREADS). */
     static final int MAX_QUERIES = 32;
 
-    /** A longer file, of more than 1 TiB, gets one {@link Messages#invalidationOfFile} instead. */
-    static final long MAX_CHUNKS = 16_384;
+    /** Bounds the work for one connection, because its client has chosen the number and the lengths of the files. */
+    static final int MAX_INVALIDATIONS_PER_TICK = 256;
+
+    /** Covers 4 TiB, or 128 TiB if the mount accepts {@link Messages#rangeInvalidation}. */
+    static final long MAX_INVALIDATIONS_PER_FILE = 65_536;
+
+    /**
+     * The number of chunks beyond the end of a file that are invalidated too. The mount may have cached them before a
+     * truncation, and the proxy does not know the former length.
+     */
+    static final long CHUNKS_BEYOND_THE_END = 4;
 
     /** The queries use this message id and the ones below it. */
     private static final int FIRST_ID = Client.UNLOCK_ID - 1;
 
-    /** The index in a query for the file's length. */
-    private static final long LENGTH = -1;
+    private static final int BYTES_PER_TABLE_ENTRY = 100;
 
-    private static final int BYTES_PER_SENT_FILE = 100;
-
-    /** A file whose chunks are being invalidated, or whose length is about to be sent. */
-    private static final class Scan {
-        final long inode;
-        final Step step;
-        long length;
-        long nextIndex = LENGTH;
-        long endIndex;
-        int queries;
-
-        Scan(Key key) {
-            this.inode = key.inode;
-            this.step = key.step;
-        }
-
-        boolean isHuge() {
-            return length > MAX_CHUNKS * MooseConstants.CHUNK_BYTES;
-        }
-    }
-
-    private enum Step {
-        CHUNKS,
-        END
-    }
-
-    private record Key(long inode, Step step) {}
-
-    private record Query(Scan scan, long index) {}
+    /** The chunks of a file that have yet to be invalidated, up to but excluding {@code endIndex}. */
+    private record Remainder(long nextIndex, long endIndex) {}
 
     private record Sent(long at, long dueAt) {}
 
     private final Consumer<Packet> toMaster;
     private final Consumer<Packet> toClient;
-    private final Map<Integer, Query> queries = new HashMap<>();
+    private final boolean acceptsRanges;
 
-    /** The most urgent one comes first. */
-    private final LinkedHashMap<Key, Scan> scans = new LinkedHashMap<>();
+    /** The single chunks that have yet to be invalidated. */
+    private Deque<Slot> chunks = new ArrayDeque<>(0);
+
+    /** The open files whose turn has not come yet. */
+    private PrimitiveIterator.OfLong files = LongStream.empty().iterator();
+
+    /** The files that a request for a lock has moved ahead of their turn. */
+    private final Set<Long> preferred = new HashSet<>();
+
+    /** Those of the {@link #preferred} files whose query has not been sent. */
+    private final LinkedHashSet<Long> urgent = new LinkedHashSet<>();
+
+    /** The inode of each unanswered query, by message id. */
+    private final Map<Integer, Long> queries = new HashMap<>();
+
+    /** By inode. The most urgent file comes first. */
+    private final LinkedHashMap<Long, Remainder> remainders = new LinkedHashMap<>();
 
     /** The last invalidation of each file, until it counts as applied. The oldest comes first. */
     private final LinkedHashMap<Long, Sent> unapplied = new LinkedHashMap<>();
 
-    /** The positions in {@link #files} for which each step has not started. */
-    private final Map<Step, BitSet> unstarted = Map.of(Step.CHUNKS, new BitSet(0), Step.END, new BitSet(0));
-
-    /** The positions of the files that the mount has written to on this connection. */
-    private final BitSet written = new BitSet(0);
-
-    private boolean writesResent;
-    private int[] files = {};
+    private boolean coversAllFiles;
+    private boolean hasInvalidations;
+    private int sentSinceTick;
     private long queueEndsAt;
     private long readsEndAt;
 
-    CacheRefresh(Consumer<Packet> toMaster, Consumer<Packet> toClient, long now) {
+    /** @param acceptsRanges whether the mount understands {@link Messages#rangeInvalidation} */
+    CacheRefresh(Consumer<Packet> toMaster, Consumer<Packet> toClient, boolean acceptsRanges, long now) {
         this.toMaster = toMaster;
         this.toClient = toClient;
+        this.acceptsRanges = acceptsRanges;
         this.queueEndsAt = now;
         this.readsEndAt = now;
     }
 
-    /** Sends one invalidation. */
-    void send(Packet invalidation, long now) {
-        queueEndsAt = now + Math.max(0, queueEndsAt - now) + TIME_PER_INVALIDATION;
-        unapplied.putLast(Messages.inode(invalidation), new Sent(now, queueEndsAt + START_TIME));
-        toClient.accept(invalidation);
+    /** Starts to invalidate these chunks. Call this at most once. */
+    void invalidate(List<Slot> changed, long now) {
+        chunks = new ArrayDeque<>(changed);
+        hasInvalidations |= !changed.isEmpty();
+        sendInvalidations(now);
     }
 
-    /** Starts to invalidate these files completely. Takes ownership of the array, which has 32-bit inode numbers. */
-    void invalidateAll(int[] inodes) {
+    /** Starts to invalidate these files completely. Call this at most once. */
+    void invalidateAll(PrimitiveIterator.OfLong inodes) {
         files = inodes;
-        Arrays.sort(files);
-        unstarted.values().forEach(positions -> positions.set(0, files.length));
+        coversAllFiles = inodes.hasNext();
+        hasInvalidations |= coversAllFiles;
         sendQueries();
     }
 
-    /** Records that the mount has sent a request for each file for which it has buffered data. */
-    void writesResent() {
-        writesResent = true;
-        sendQueries();
-    }
-
-    private BitSet unstarted(Step step) {
-        return Objects.requireNonNull(unstarted.get(step));
-    }
-
-    /**
-     * Returns whether a request must wait for the invalidations of its file, which then comes next. A lock must, or its
-     * holder would read old data. A change of data must during a complete invalidation. It can replace a chunk, and
-     * the invalidation would then direct the mount to the old one.
-     */
+    /** Returns whether a request for a lock must wait for the invalidations of its file, which then come next. */
     boolean delays(Request request) {
-        if (isFinished() || !(request.acquiresLock() || (request.changesData() && coversAllFiles()))) {
+        if (isFinished() || !request.acquiresLock()) {
             return false;
         }
         long inode = Messages.inode(request.packet);
-        int position = Arrays.binarySearch(files, (int) inode);
-        if (position >= 0 && request.changesData()) {
-            written.set(position);
-            unstarted(Step.END).clear(position);
+        // The file may have had its turn already. Invalidating it again is cheaper than a list of all finished files.
+        if (files.hasNext() && preferred.add(inode) && !isInProgress(inode)) {
+            urgent.add(inode);
+            sendQueries();
         }
-        boolean scanning = false;
-        for (Step step : Step.values()) {
-            if (position >= 0 && unstarted(step).get(position)) {
-                startScan(position, step);
-            }
-            var key = new Key(inode, step);
-            Optional.ofNullable(scans.get(key)).ifPresent(scan -> scans.putFirst(key, scan));
-            scanning |= scans.containsKey(key);
-        }
-        sendQueries();
-        return scanning || unapplied.containsKey(inode);
+        Optional.ofNullable(remainders.get(inode)).ifPresent(remainder -> remainders.putFirst(inode, remainder));
+        return !chunks.isEmpty() || isInProgress(inode) || unapplied.containsKey(inode);
     }
 
-    private Scan startScan(int position, Step step) {
-        unstarted(step).clear(position);
-        return scans.computeIfAbsent(new Key(Integer.toUnsignedLong(files[position]), step), Scan::new);
-    }
-
-    private Optional<Scan> startAnyScan(Step step) {
-        BitSet positions = unstarted(step);
-        return positions.isEmpty() ? Optional.empty() : Optional.of(startScan(positions.length() - 1, step));
+    private boolean isInProgress(long inode) {
+        return urgent.contains(inode) || queries.containsValue(inode) || remainders.containsKey(inode);
     }
 
     private void sendQueries() {
         for (int id = FIRST_ID; queries.size() < MAX_QUERIES; id--) {
             if (!queries.containsKey(id)) {
-                Optional<Scan> next = nextScan();
-                if (next.isEmpty()) {
+                OptionalLong inode = nextFile();
+                if (inode.isEmpty()) {
                     return;
                 }
-                sendQuery(id, next.get());
+                queries.put(id, inode.getAsLong());
+                toMaster.accept(Messages.attributesQuery(id, inode.getAsLong()));
             }
         }
     }
 
-    private Optional<Scan> nextScan() {
-        return scans.values().stream()
-                .filter(scan -> scan.nextIndex < scan.endIndex)
-                .findFirst()
-                .or(() -> startAnyScan(Step.CHUNKS))
-                .or(() -> writesResent ? startAnyScan(Step.END) : Optional.empty());
-    }
-
-    private void sendQuery(int id, Scan scan) {
-        long index = scan.nextIndex++;
-        scan.queries++;
-        queries.put(id, new Query(scan, index));
-        toMaster.accept(
-                index == LENGTH
-                        ? Messages.attributesQuery(id, scan.inode)
-                        : Messages.chunkQuery(id, new Slot(scan.inode, index)));
+    private OptionalLong nextFile() {
+        if (!urgent.isEmpty()) {
+            return OptionalLong.of(urgent.removeFirst());
+        }
+        while (remainders.size() < MAX_QUERIES && files.hasNext()) {
+            long inode = files.nextLong();
+            if (!preferred.contains(inode)) {
+                return OptionalLong.of(inode);
+            }
+        }
+        return OptionalLong.empty();
     }
 
     /** Handles a message from the master, and returns whether it answers one of these queries. */
     boolean onReply(Packet reply, long now) {
-        Query query = queries.remove(Messages.id(reply));
-        if (query == null) {
+        Long inode = queries.remove(Messages.id(reply));
+        if (inode == null) {
             return false;
         }
-        Scan scan = query.scan;
-        if (scan.step == Step.END) {
-            if (!written.get(Arrays.binarySearch(files, (int) scan.inode))) {
-                Messages.fileLength(reply)
-                        .ifPresent(length -> send(Messages.lengthNotification(scan.inode, length), now));
-            }
-        } else if (query.index == LENGTH) {
-            Messages.fileLength(reply).ifPresent(length -> {
-                scan.length = length;
-                scan.endIndex = scan.isHuge() ? 1 : Math.max(1, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));
-            });
-        } else {
-            Messages.queriedChunk(reply).ifPresent(chunkId -> send(invalidation(query, chunkId), now));
-        }
-        if (--scan.queries == 0 && scan.nextIndex == scan.endIndex) {
-            scans.remove(new Key(scan.inode, scan.step));
-        }
+        Messages.fileLength(reply).ifPresent(length -> {
+            long wanted = Math.ceilDiv(length, MooseConstants.CHUNK_BYTES) + CHUNKS_BEYOND_THE_END;
+            long endIndex = Math.min(wanted, MAX_INVALIDATIONS_PER_FILE * chunksPerInvalidation());
+            remainders.putLast(inode, new Remainder(0, endIndex));
+        });
+        sendInvalidations(now);
         sendQueries();
         return true;
     }
 
-    private static Packet invalidation(Query query, long chunkId) {
-        return query.scan.isHuge()
-                ? Messages.invalidationOfFile(query.scan.inode, chunkId, query.scan.length)
-                : Messages.invalidation(new Slot(query.scan.inode, query.index), chunkId);
+    private int chunksPerInvalidation() {
+        return acceptsRanges ? Messages.CHUNKS_PER_RANGE : 1;
     }
 
-    /** Forgets the invalidations that the mount has had time to apply, given its unanswered requests. */
-    void expire(List<Request> requests, long now) {
+    private void sendInvalidations(long now) {
+        while (sentSinceTick < MAX_INVALIDATIONS_PER_TICK && !(chunks.isEmpty() && remainders.isEmpty())) {
+            Packet invalidation = chunks.isEmpty() ? nextOfWholeFile() : Messages.invalidation(chunks.remove());
+            sentSinceTick++;
+            queueEndsAt = now + Math.max(0, queueEndsAt - now) + TIME_PER_INVALIDATION;
+            unapplied.putLast(Messages.inode(invalidation), new Sent(now, queueEndsAt + START_TIME));
+            toClient.accept(invalidation);
+        }
+    }
+
+    private Packet nextOfWholeFile() {
+        Map.Entry<Long, Remainder> file = remainders.pollFirstEntry();
+        var first = new Slot(file.getKey(), file.getValue().nextIndex);
+        var rest = new Remainder(first.index() + chunksPerInvalidation(), file.getValue().endIndex);
+        if (rest.nextIndex < rest.endIndex) {
+            remainders.putFirst(first.inode(), rest);
+        }
+        return acceptsRanges ? Messages.rangeInvalidation(first) : Messages.invalidation(first);
+    }
+
+    /**
+     * Sends further invalidations, and forgets those that the mount has had time to apply.
+     *
+     * @param requests the mount's unanswered requests
+     */
+    void tick(List<Request> requests, long now) {
+        sentSinceTick = 0;
+        sendInvalidations(now);
+        sendQueries();
         if (requests.stream().anyMatch(this::readsInvalidatedFile)) {
             readsEndAt = now + START_TIME;
         }
@@ -253,16 +232,30 @@ final class CacheRefresh {
         return now - sent.at >= MAX_TIME || (now - sent.dueAt >= 0 && now - readsEndAt >= 0);
     }
 
+    /**
+     * Returns the reply to deliver for a request that names a chunk. If the mount gets any invalidation, it may apply
+     * it after this reply; see {@link Messages#withLocationOfHole}.
+     */
+    Packet adapt(Packet reply) {
+        return hasInvalidations ? Messages.withLocationOfHole(reply) : reply;
+    }
+
     /** Returns whether the mount has missed writes of which the proxy has no list. */
     boolean coversAllFiles() {
-        return files.length > 0;
+        return coversAllFiles;
     }
 
     boolean isFinished() {
-        return scans.isEmpty() && unapplied.isEmpty() && unstarted(Step.END).isEmpty();
+        return chunks.isEmpty()
+                && !files.hasNext()
+                && urgent.isEmpty()
+                && queries.isEmpty()
+                && remainders.isEmpty()
+                && unapplied.isEmpty();
     }
 
     int retainedBytes() {
-        return files.length * Integer.BYTES + unapplied.size() * BYTES_PER_SENT_FILE;
+        int entries = preferred.size() + urgent.size() + remainders.size() + unapplied.size();
+        return chunks.size() * Integer.BYTES + entries * BYTES_PER_TABLE_ENTRY;
     }
 }

@@ -73,7 +73,7 @@ public final class Client {
         this.session = session;
         this.readOnly = readOnly;
         this.stageStartedAt = now;
-        this.refresh = new CacheRefresh(this::toMaster, endpoint::toClient, now);
+        this.refresh = new CacheRefresh(this::toMaster, endpoint::toClient, session.acceptsRanges(), now);
     }
 
     /** Returns the approximate memory held for this connection, in bytes. */

@@ -22,6 +22,11 @@ public record ClientSession(long id, int registerCode, MooseVersion version, int
         return version.compareTo(new MooseVersion(3, 0, 11)) < 0 || (flags & MooseConstants.READ_ONLY_SESSION) != 0;
     }
 
+    /** Returns whether the client accepts an invalidation with an offset and a size (matoclserv.c, 4.59.2). */
+    boolean acceptsRanges() {
+        return version.compareTo(new MooseVersion(4, 40, 0)) >= 0;
+    }
+
     /** Returns whether the client supports the messages that the proxy builds. */
     boolean isSupported() {
         return version.compareTo(version.major() == 3 ? new MooseVersion(3, 0, 113) : new MooseVersion(4, 22, 0)) >= 0;

@@ -33,11 +33,9 @@ final class Messages {
     static final int FLOCK = 492;
     static final int POSIX_LOCK = 494;
     static final int CHUNK_HAS_CHANGED = 702;
-    static final int LENGTH_HAS_CHANGED = 703;
 
     static final int OK = 0;
     static final int EEXIST = 5;
-    static final int NOCHUNK = 13;
     static final int NOSPACE = 21;
     static final int EIO = 22;
 
@@ -46,6 +44,16 @@ final class Messages {
 
     /** WRITE_CHUNK flag: skip the test for available space. mfsmount sets it for root. */
     static final int USE_RESERVED_SPACE = 4;
+
+    /**
+     * An id that no chunk has. mfsmaster counts the ids up from 1, and MooseFS 4 uses the highest byte for the number
+     * of an erasure-coded part. mfsmaster ignores a chunkserver's report that it lacks this chunk (chunks.c,
+     * chunk_lost; 3.0.117 and 4.59.2).
+     */
+    static final long NONEXISTENT_CHUNK = 0x00FF_FFFF_FFFF_FFFEL;
+
+    /** The size of a range has 32 bits, so this must stay below 64. */
+    static final int CHUNKS_PER_RANGE = 32;
 
     /** CHUNKLOST, NOCHUNKSERVERS, NOSPACE, CSNOTPRESENT and EAGAIN: these depend on which chunks are registered. */
     private static final Set<Integer> PREMATURE_STATUSES = Set.of(8, 12, NOSPACE, 43, 45);
@@ -72,6 +80,12 @@ final class Messages {
 
     /** The offset of the length in the reply to GETATTR, which is {@code id:32 attributes}. */
     private static final int ATTRIBUTES_LENGTH_OFFSET = 4 + 27;
+
+    /** The protocol of a reply in which each chunkserver is {@code address:32 port:16 version:32 labels:32}. */
+    private static final int LOCATIONS_WITH_LABELS = 2;
+
+    private static final int LOCATION_BYTES = 14;
+    private static final int LOOPBACK_ADDRESS = 0x7F00_0001;
 
     private static final int FLOCK_COMMAND_OFFSET = 20;
     private static final int POSIX_COMMAND_OFFSET = 24;
@@ -298,7 +312,7 @@ final class Messages {
     /**
      * Removes the location of the first chunk from a lookup reply if it lists no chunkserver. mfsmount would cache it
      * and sleep for ten seconds at the first read (fdcache.c; readdata.c). Without it the mount sends READ_CHUNK, which
-     * can be retried.
+     * can be retried. A hole is removed too, for the reason that {@link #withLocationOfHole} gives.
      */
     static Packet withoutUnregisteredChunk(Packet reply) {
         int flagsEnd = reply.payload().length - LOOKUP_CHUNK_BYTES;
@@ -307,7 +321,7 @@ final class Messages {
             return reply;
         }
         short flags = buffer(reply).getShort(flagsEnd - 2);
-        if ((flags & LOOKUP_HAS_CHUNK) == 0 || buffer(reply).getLong(flagsEnd + 1) == 0) {
+        if ((flags & LOOKUP_HAS_CHUNK) == 0) {
             return reply;
         }
         var shortened = ByteBuffer.wrap(Arrays.copyOf(reply.payload(), flagsEnd));
@@ -406,49 +420,56 @@ final class Messages {
                         .array());
     }
 
-    /** Returns the chunk id in the reply to {@link #chunkQuery}; 0 for a hole, and empty for an error. */
-    static OptionalLong queriedChunk(Packet reply) {
-        if (reply.payload().length >= 16) {
-            return OptionalLong.of(buffer(reply).getLong(4));
+    /**
+     * Builds a notification that drops a mount's cached data of one chunk. It is harmless at any delay.
+     *
+     * <p>The mount also copies the notification's chunk id into its map of chunk locations, if the map has that
+     * position (extrapackets.c, ep_thread; 3.0.117 and 4.59.2). By then, a write may have replaced the chunk or filled
+     * the hole, so any real id, and 0, could make it read wrong data. With {@link #NONEXISTENT_CHUNK}, the chunkserver
+     * refuses the next read, and the mount asks the master again at once (readdata.c, read_worker).
+     *
+     * <p>The flag for a truncation is never set, because the mount would adopt the notification's length.
+     */
+    static Packet invalidation(Slot slot) {
+        return new Packet(CHUNK_HAS_CHANGED, invalidationOf(slot, 33).array());
+    }
+
+    /**
+     * Like {@link #invalidation}, for {@link #CHUNKS_PER_RANGE} chunks. Only the first position gets the chunk id. A
+     * mount before 4.40.0 closes its connection if it receives this form.
+     */
+    static Packet rangeInvalidation(Slot first) {
+        int size = (int) (CHUNKS_PER_RANGE * MooseConstants.CHUNK_BYTES);
+        return new Packet(
+                CHUNK_HAS_CHANGED, invalidationOf(first, 41).putInt(37, size).array());
+    }
+
+    /** The payload is {@code 0:32 inode:32 index:32 chunk:64 version:32 length:64 truncated:8 [offset:32 size:32]}. */
+    private static ByteBuffer invalidationOf(Slot slot, int bytes) {
+        return ByteBuffer.allocate(bytes)
+                .putInt(0)
+                .putInt((int) slot.inode())
+                .putInt((int) slot.index())
+                .putLong(NONEXISTENT_CHUNK);
+    }
+
+    /**
+     * Adds the chunkserver 127.0.0.1:0 to a READ_CHUNK reply for a hole, and returns any other reply unchanged.
+     *
+     * <p>The mount ignores the chunkservers of a hole, but keeps them in its map. If an {@link #invalidation} then puts
+     * a chunk id there, and the map has no chunkserver, the next read sleeps for 10 s. No program can listen on port 0,
+     * so with this entry the read fails to connect, and asks the master after 1 ms (readdata.c, read_worker; 3.0.117
+     * and 4.59.2).
+     */
+    static Packet withLocationOfHole(Packet reply) {
+        if (reply.type() != READ_CHUNK + 1
+                || reply.payload().length != 25
+                || u8(reply, 4) != LOCATIONS_WITH_LABELS
+                || grantedChunk(reply) != 0) {
+            return reply;
         }
-        return status(reply) == NOCHUNK ? OptionalLong.of(0) : OptionalLong.empty();
-    }
-
-    /** Builds the notification {@code 0:32 inode:32 length:64}, which also invalidates everything beyond the length. */
-    static Packet lengthNotification(long inode, long length) {
-        return new Packet(
-                LENGTH_HAS_CHANGED,
-                ByteBuffer.allocate(16)
-                        .putInt(0)
-                        .putInt((int) inode)
-                        .putLong(length)
-                        .array());
-    }
-
-    /**
-     * Builds the notification of a truncation in the first chunk, which invalidates the whole file. It also sets the
-     * length, and so can hide the mount's own buffered data beyond it until the kernel next asks for the attributes.
-     */
-    static Packet invalidationOfFile(long inode, long firstChunkId, long length) {
-        Packet notification = invalidation(new Slot(inode, 0), firstChunkId);
-        buffer(notification).putLong(24, length).put(32, (byte) 1);
-        return notification;
-    }
-
-    /**
-     * Builds a notification that invalidates a whole chunk. Its version is 0, which chunkservers accept as a wildcard
-     * (hddspacemgr.c, hdd_read). The mount uses this version only if it has cached the chunk's location again since it
-     * reconnected.
-     */
-    static Packet invalidation(Slot slot, long chunkId) {
-        return new Packet(
-                CHUNK_HAS_CHANGED,
-                ByteBuffer.allocate(33)
-                        .putInt(0)
-                        .putInt((int) slot.inode())
-                        .putInt((int) slot.index())
-                        .putLong(chunkId)
-                        .array());
+        var extended = ByteBuffer.allocate(25 + LOCATION_BYTES).put(reply.payload());
+        return new Packet(reply.type(), extended.putInt(LOOPBACK_ADDRESS).array());
     }
 
     static int u8(Packet packet, int offset) {

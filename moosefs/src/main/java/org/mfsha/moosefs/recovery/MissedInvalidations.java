@@ -24,7 +24,10 @@ final class MissedInvalidations {
     private static final int CAPACITY = 16_384;
 
     private final InheritedState inherited;
+
+    /** The oldest comes first. The chunk ids serve only {@link #forwardEnd}, and never reach a mount. */
     private final LinkedHashMap<Slot, Long> chunks = new LinkedHashMap<>();
+
     private final Map<Long, Set<Slot>> slotsByInode = new HashMap<>();
     private boolean overflowed;
 
@@ -81,12 +84,11 @@ final class MissedInvalidations {
         return overflowed || inherited.recentWrites().size() >= InheritedState.MAX_RECENT_WRITES;
     }
 
-    /** Returns the invalidations for a session that has just reconnected. */
-    List<Packet> of(long session) {
+    /** Returns the chunks to invalidate for a session that has just reconnected. */
+    List<Slot> of(long session) {
         return inherited
                 .cachedBy(session, slotsByInode.keySet())
                 .flatMap(inode -> requireNonNull(slotsByInode.get(inode)).stream())
-                .map(slot -> Messages.invalidation(slot, requireNonNull(chunks.get(slot))))
                 .toList();
     }
 

@@ -251,7 +251,7 @@ public final class RecoveryPolicy {
         sessions.reconnected(session, now);
         resent.reconnected(client, now);
         if (client.isSupportedVersion() && !handingOver) {
-            missedInvalidations.of(session).forEach(invalidation -> client.refresh.send(invalidation, now));
+            client.refresh.invalidate(missedInvalidations.of(session), now);
         }
         if (client.isSupportedVersion() && hasMissedUnknownWrites(session, now)) {
             client.refresh.invalidateAll(inherited.openFilesOf(session));
@@ -400,10 +400,7 @@ public final class RecoveryPolicy {
     private void advanceRecovery(Client client, long now) {
         long session = client.session();
         if (!client.refresh.isFinished()) {
-            if (hasResentAll(client, now)) {
-                client.refresh.writesResent();
-            }
-            client.refresh.expire(client.requests(), now);
+            client.refresh.tick(client.requests(), now);
         }
         if (client.recovering
                 && client.refresh.isFinished()
@@ -765,7 +762,7 @@ public final class RecoveryPolicy {
             } else if (request.type == Messages.WRITE_CHUNK) {
                 bufferedWrites.ended(request.session(), slot, now);
             }
-            deliver(request, reply);
+            deliver(request, request.client.refresh.adapt(reply));
         }
         if (granted == 0) {
             scheduler.forwardDelayed(slot, now);

@@ -85,10 +85,6 @@ final class Request {
         return type == Messages.TRUNCATE && Messages.reservesAppend(packet);
     }
 
-    boolean changesData() {
-        return type == Messages.WRITE_CHUNK || type == Messages.WRITE_CHUNK_END || truncates();
-    }
-
     boolean acquiresLock() {
         return type != OPAQUE && Messages.acquiresLock(packet);
     }

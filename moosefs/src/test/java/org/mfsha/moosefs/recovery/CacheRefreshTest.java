@@ -1,10 +1,12 @@
 package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.moosefs.recovery.ClientPackets.checkReply;
-import static org.mfsha.moosefs.recovery.ClientPackets.chunkChanged;
+import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.flock;
-import static org.mfsha.moosefs.recovery.ClientPackets.lengthChanged;
+import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
+import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
+import static org.mfsha.moosefs.recovery.ClientPackets.truncate;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.READ;
 import static org.mfsha.moosefs.recovery.ClientPackets.lengthReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.posixLock;
 import static org.mfsha.moosefs.recovery.ClientPackets.read;
@@ -25,146 +27,177 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.junit.jupiter.params.provider.ValueSource;
+import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.wire.Packet;
 
-/** Tests the complete invalidation of a late mount's files, and the requests that wait for invalidations. */
+/** Tests the invalidations that a reconnected mount gets, and the requests that wait for them. */
 final class CacheRefreshTest {
     private static final long CHUNK_BYTES = 1L << 26;
     private static final int QUERY = -2;
+    private static final MooseVersion WITH_RANGES = new MooseVersion(4, 40, 0);
+    private static final MooseVersion WITHOUT_RANGES = new MooseVersion(4, 39, 9);
 
     private Scenario scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
 
-    private Mount returnToFileOf(long length) {
+    /** Returns a late mount, for which the proxy is asking the master for the length of its only file. */
+    private Mount returnLate(MooseVersion version) {
         scenario.startHandover();
-        Mount mount = scenario.new Mount(1);
+        Mount mount = scenario.new Mount(new ClientSession(1, ClientPackets.RECONNECT, version, 0));
         mount.assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
+        return mount;
+    }
+
+    private Mount returnToFileOf(long length, MooseVersion version) {
+        Mount mount = returnLate(version);
         mount.masterSends(lengthReply(QUERY, length));
         return mount;
     }
 
-    /** Returns the mount when it has applied the invalidation of its only chunk, and may still resend requests. */
-    private Mount returnAndInvalidate() {
-        Mount mount = returnToFileOf(1);
-        mount.assertMasterReceived(query(0));
-        mount.masterSends(checkReply(QUERY, CHUNK));
-        mount.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
-        scenario.advance(110);
-        mount.assertMasterReceived();
-        return mount;
+    /** Returns a late mount that has the inodes from 100 on open. */
+    private Mount returnToManyFiles(int count) {
+        scenario = new Scenario(LongStream.range(100, 100 + count)
+                .boxed()
+                .collect(Collectors.toMap(inode -> inode, _ -> Set.of(1L))));
+        scenario.startHandover();
+        return scenario.new Mount(1);
     }
 
-    private static void answerLengthQuery(Mount mount, int id, long length) {
-        mount.assertMasterReceived(Messages.attributesQuery(id, FILE));
-        mount.masterSends(lengthReply(id, length));
-        mount.assertClientReceived(lengthChanged(FILE, length));
-    }
-
-    private static Packet query(int index) {
-        return Messages.chunkQuery(QUERY - index, new Slot(FILE, index));
+    private Mount returnPromptlyAfterWritesTo(int chunks) {
+        var recent = IntStream.range(0, chunks)
+                .mapToObj(index -> new RecentWrite(CHUNK + index, FILE, index))
+                .toList();
+        var inherited = new InheritedState(
+                List.of(), recent, Set.of(1L), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
+        scenario = new Scenario(inherited, true, Duration.ZERO);
+        return scenario.new Mount(1);
     }
 
     @Test
-    void invalidatesEachChunkAndHoleBeforeTheHandover() {
-        Mount mount = returnToFileOf(CHUNK_BYTES + 1);
-        mount.assertMasterReceived(query(0), query(1));
+    void invalidatesRangesUpToFourChunksBeyondTheEnd() {
+        returnToFileOf(28 * CHUNK_BYTES, WITH_RANGES).assertClientReceived(rangeInvalidation(FILE, 0));
+        scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        returnToFileOf(28 * CHUNK_BYTES + 1, WITH_RANGES)
+                .assertClientReceived(rangeInvalidation(FILE, 0), rangeInvalidation(FILE, 32));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void invalidatesSingleChunksForAMountThatAcceptsNoRange(int chunks) {
+        Mount mount = returnToFileOf(chunks * CHUNK_BYTES, WITHOUT_RANGES);
+
+        mount.assertClientReceived(IntStream.range(0, chunks + 4)
+                .mapToObj(index -> invalidation(FILE, index))
+                .toArray(Packet[]::new));
+    }
+
+    @Test
+    void sendsNothingElseUntilTheHandover() {
+        Mount mount = returnToFileOf(1, WITH_RANGES);
+        mount.assertClientReceived(rangeInvalidation(FILE, 0));
+
         scenario.advance(5_000);
-        answerLengthQuery(mount, QUERY - 2, CHUNK_BYTES + 1);
-        scenario.advance(110);
 
-        mount.masterSends(checkReply(QUERY, CHUNK));
-        mount.masterSends(status(440, QUERY - 1, Messages.NOCHUNK));
+        assertThat(mount.handedOver).isTrue();
+        mount.assertClientReceived();
+        mount.assertMasterReceived();
+    }
 
-        mount.assertClientReceived(chunkChanged(FILE, 0, 0, 0), Messages.invalidation(new Slot(FILE, 1), 0));
-        scenario.advance(100);
-        assertThat(mount.handedOver).isFalse();
+    @Test
+    void limitsTheQueriesInFlightAndKeepsNoCopyOfTheOpenFiles() {
+        Mount mount = returnToManyFiles(10_000);
+
+        assertThat(mount.toMaster).hasSize(CacheRefresh.MAX_QUERIES);
+        assertThat(mount.client.retainedBytes()).isZero();
+    }
+
+    @Test
+    void invalidatesEachOfManyFilesOnce() {
+        Mount mount = returnToManyFiles(1_000);
+
+        while (!mount.handedOver) {
+            while (!mount.toMaster.isEmpty()) {
+                mount.masterSends(lengthReply(Messages.id(mount.toMaster.removeFirst()), 1));
+            }
+            scenario.advance(10);
+        }
+
+        mount.assertClientReceived(IntStream.range(100, 1_100)
+                .mapToObj(inode -> rangeInvalidation(inode, 0))
+                .toArray(Packet[]::new));
+    }
+
+    @Test
+    void invalidatesAHugeFileInPortionsAndOnlyUpToTheLimit() {
+        Mount mount = returnToFileOf(1L << 56, WITHOUT_RANGES);
+        assertThat(mount.toClient).hasSize(CacheRefresh.MAX_INVALIDATIONS_PER_TICK);
+
         scenario.advance(10);
+        assertThat(mount.toClient).hasSize(2 * CacheRefresh.MAX_INVALIDATIONS_PER_TICK);
+
+        scenario.advance(10_000);
+        assertThat(mount.toClient).hasSize((int) CacheRefresh.MAX_INVALIDATIONS_PER_FILE);
         assertThat(mount.handedOver).isTrue();
     }
 
     @Test
-    void invalidatesAnEmptyFileSoThatTheKernelAsksForItsLength() {
-        returnToFileOf(0).assertMasterReceived(query(0));
-    }
+    void sendsRecentChunksInPortionsAndDelaysALockUntilTheLastOne() {
+        Mount mount = returnPromptlyAfterWritesTo(1_000);
+        assertThat(mount.toClient).hasSize(CacheRefresh.MAX_INVALIDATIONS_PER_TICK);
+        mount.assertDelayed(flock(1, 4));
 
-    @Test
-    void limitsTheQueriesInFlight() {
-        assertThat(returnToFileOf(1_000 * CHUNK_BYTES).toMaster).hasSize(CacheRefresh.MAX_QUERIES);
-    }
+        scenario.advance(590);
+        assertThat(mount.toClient).hasSize(1_000);
+        mount.assertMasterReceived();
 
-    @Test
-    void invalidatesAHugeFileWithOneMessage() {
-        long length = CacheRefresh.MAX_CHUNKS * CHUNK_BYTES + 1;
-        Mount mount = returnToFileOf(length);
-
-        mount.masterSends(checkReply(QUERY, CHUNK));
-
-        mount.assertMasterReceived(query(0));
-        mount.assertClientReceived(chunkChanged(FILE, 0, length, 1));
+        scenario.advance(10);
+        mount.assertMasterReceived(flock(1, 4));
     }
 
     static Stream<Packet> locks() {
         return Stream.of(flock(1, 1), flock(1, 4), posixLock(1, 1, 1));
     }
 
-    static Stream<Packet> writes() {
-        return Stream.of(write(1, FILE), writeEnd(1, FILE, CHUNK));
-    }
-
     @ParameterizedTest
     @MethodSource("locks")
     void delaysLocksUntilTheMountHasHadTimeToApplyTheInvalidation(Packet request) {
-        Mount mount = returnToFileOf(1);
-        mount.assertMasterReceived(query(0));
-        mount.clientSends(request);
-        answerLengthQuery(mount, QUERY - 1, 1);
-        scenario.advance(110);
-
-        mount.masterSends(checkReply(QUERY, CHUNK));
-
-        assertForwardedWhenApplied(mount);
-    }
-
-    @ParameterizedTest
-    @MethodSource("writes")
-    void delaysWritesUntilTheMountHasHadTimeToApplyTheInvalidation(Packet request) {
-        Mount mount = returnToFileOf(1);
-        mount.assertMasterReceived(query(0));
+        Mount mount = returnLate(WITH_RANGES);
         mount.assertDelayed(request);
+        scenario.advance(500);
 
-        mount.masterSends(checkReply(QUERY, CHUNK));
+        mount.masterSends(lengthReply(QUERY, 1));
 
-        assertForwardedWhenApplied(mount);
-    }
-
-    private void assertForwardedWhenApplied(Mount mount) {
         scenario.advance(100);
         mount.assertMasterReceived();
         scenario.advance(10);
+        mount.assertMasterReceived(request);
+    }
+
+    static Stream<Packet> otherRequests() {
+        return Stream.of(
+                flock(1, 0), posixLock(1, 1, 0), write(1, FILE), writeEnd(1, FILE, CHUNK), truncate(1, FILE, 0, 0));
+    }
+
+    @ParameterizedTest
+    @MethodSource("otherRequests")
+    void delaysNoUnlockAndNoChangeOfData(Packet request) {
+        scenario.advance(20_000);
+        Mount mount = returnLate(WITH_RANGES);
+
+        mount.clientSends(request);
+
         assertThat(mount.toMaster).map(Messages::id).containsExactly(1);
     }
 
     @Test
-    void delaysNoUnlockAndNoOtherFile() {
-        Mount mount = returnToFileOf(1);
-        mount.assertMasterReceived(query(0));
-
-        mount.assertForwarded(flock(1, 0));
-        mount.assertForwarded(posixLock(2, 1, 0));
-        mount.assertForwarded(write(3, FILE + 1));
-    }
-
-    @Test
     void delaysTheLockOfAPromptMountForAtMostTwoSecondsWhileAReadBlocksItsInvalidation() {
-        var recent = List.of(new RecentWrite(CHUNK, FILE, 0));
-        var inherited = new InheritedState(
-                List.of(), recent, Set.of(1L), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
-        scenario = new Scenario(inherited, true, Duration.ZERO);
-        Mount mount = scenario.new Mount(1);
+        Mount mount = returnPromptlyAfterWritesTo(1);
         mount.assertForwarded(read(1, FILE));
         mount.assertDelayed(flock(2, 4));
 
@@ -175,92 +208,59 @@ final class CacheRefreshTest {
     }
 
     @Test
-    void invalidatesTheFileOfAWaitingLockNext() {
-        scenario = new Scenario(
-                LongStream.range(2, 1_000).boxed().collect(Collectors.toMap(inode -> inode, _ -> Set.of(1L))));
-        scenario.startHandover();
-        Mount mount = scenario.new Mount(1);
+    void invalidatesTheFileOfAWaitingLockNextAndThenGrantsTheLock() {
+        Mount mount = returnToManyFiles(1_000);
         mount.toMaster.clear();
         mount.assertDelayed(flock(1, 4));
 
         mount.masterSends(lengthReply(QUERY, 1));
-        answerLengthQuery(mount, QUERY, 1);
-
         mount.assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
         mount.masterSends(lengthReply(QUERY, 1));
-        mount.assertMasterReceived(query(0));
+        mount.assertClientReceived(rangeInvalidation(100, 0), rangeInvalidation(FILE, 0));
+
+        mount.toMaster.clear();
+        scenario.advance(110);
+        mount.assertMasterReceived(flock(1, 4));
     }
 
     @Test
     void startsAgainIfTheConnectionEnds() {
-        scenario.policy.close(returnToFileOf(1).client, scenario.now);
+        scenario.policy.close(returnToFileOf(1, WITH_RANGES).client, scenario.now);
         scenario.advance(20_000);
 
         scenario.new Mount(1).assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
     }
 
     @Test
-    void sendsTheCurrentLengthAfterTheResendTimeAndBeforeTheHandover() {
-        Mount mount = returnAndInvalidate();
+    void handsOverWithoutAnInvalidationIfTheFileIsGone() {
+        Mount mount = returnLate(WITH_RANGES);
+
+        mount.masterSends(status(Messages.GETATTR, QUERY, 3)); // ENOENT
         scenario.advance(5_000);
-
-        answerLengthQuery(mount, QUERY, 7);
-
-        scenario.advance(100);
-        assertThat(mount.handedOver).isFalse();
-        scenario.advance(10);
-        assertThat(mount.handedOver).isTrue();
-    }
-
-    @ParameterizedTest
-    @MethodSource("locks")
-    void sendsTheLengthBeforeALockAndOnlyOnce(Packet request) {
-        Mount mount = returnAndInvalidate();
-
-        mount.clientSends(request);
-
-        answerLengthQuery(mount, QUERY, 7);
-        assertForwardedWhenApplied(mount);
-        scenario.advance(5_000);
-        mount.assertMasterReceived(request);
-    }
-
-    @ParameterizedTest
-    @MethodSource("writes")
-    void asksForNoLengthOfAFileThatTheMountWrites(Packet request) {
-        Mount mount = returnAndInvalidate();
-
-        mount.clientSends(request);
-        mount.clientSends(flock(2, 4));
-        scenario.advance(5_000);
-
-        assertThat(mount.toMaster).map(Messages::id).containsExactly(1, 2);
-        mount.assertClientReceived();
-    }
-
-    @Test
-    void sendsNoLengthIfAWriteStartsDuringTheQuery() {
-        Mount mount = returnAndInvalidate();
-        scenario.advance(5_000);
-        mount.assertMasterReceived(Messages.attributesQuery(QUERY, FILE));
-        mount.assertDelayed(write(1, FILE));
-
-        mount.masterSends(lengthReply(QUERY, 1));
-        scenario.advance(10);
-
-        mount.assertClientReceived();
-        mount.assertMasterReceived(write(1, FILE));
-    }
-
-    @Test
-    void handsOverWithoutALengthIfTheFileIsGone() {
-        Mount mount = returnAndInvalidate();
-        scenario.advance(5_000);
-
-        mount.masterSends(status(mount.toMaster.removeFirst().type(), QUERY, 3)); // ENOENT
-        scenario.advance(10);
 
         mount.assertClientReceived();
         assertThat(mount.handedOver).isTrue();
+    }
+
+    @Test
+    void givesAHoleAnUnreachableLocationIfTheMountGetsInvalidations() {
+        Mount mount = returnLate(WITH_RANGES);
+        Packet hole = chunkLocationReply(READ, 1, 0, 0);
+        mount.assertForwarded(read(1, FILE));
+
+        mount.masterSends(hole);
+
+        var loopbackPortZero = ByteBuffer.allocate(39).put(hole.payload()).put(new byte[] {127, 0, 0, 1});
+        mount.assertClientReceived(new Packet(hole.type(), loopbackPortZero.array()));
+        mount.assertForwarded(read(1, FILE));
+        mount.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 2));
+    }
+
+    @Test
+    void leavesAHoleUnchangedIfTheMountGetsNoInvalidation() {
+        Mount mount = scenario.reconnect(1);
+        mount.assertForwarded(read(1, FILE));
+
+        mount.assertDelivered(chunkLocationReply(READ, 1, 0, 0));
     }
 }

@@ -2,7 +2,6 @@ package org.mfsha.moosefs.recovery;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -143,30 +142,26 @@ final class ClientPackets {
                         .put((byte) 0));
     }
 
-    /** Builds the reply to the CHECK of one chunk. */
-    static Packet checkReply(int id, long chunk) {
-        return packet(441, buffer().putInt(id).putLong(chunk).putInt(1));
-    }
-
     static Packet createReply(int id, int openFlags, int inode) {
         return packet(483, attributes(buffer().putInt(id).put((byte) openFlags).putInt(inode)));
     }
 
-    /** Builds a cache invalidation, which includes a byte range if {@code range} is not empty. */
-    static Packet chunkChanged(int inode, int version, long length, int truncated, int... range) {
-        ByteBuffer payload = buffer().putInt(0)
-                .putInt(inode)
-                .putInt(0)
-                .putLong(70)
-                .putInt(version)
-                .putLong(length)
-                .put((byte) truncated);
-        Arrays.stream(range).forEach(payload::putInt);
-        return packet(702, payload);
+    /** Builds the proxy's invalidation of one chunk: it has an id that does not exist, no version and no length. */
+    static Packet invalidation(int inode, int index) {
+        return packet(702, invalidationOf(inode, index));
     }
 
-    static Packet lengthChanged(int inode, long length) {
-        return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
+    /** Builds the proxy's invalidation of 2 GiB, which starts at this chunk. */
+    static Packet rangeInvalidation(int inode, int index) {
+        return packet(702, invalidationOf(inode, index).putInt(0).putInt(1 << 31));
+    }
+
+    private static ByteBuffer invalidationOf(int inode, int index) {
+        return buffer().putInt(0)
+                .putInt(inode)
+                .putInt(index)
+                .putLong(0x00FF_FFFF_FFFF_FFFEL)
+                .put(new byte[13]);
     }
 
     private static ByteBuffer named(int id, String name) {

@@ -114,7 +114,7 @@ final class HandoverTest {
 
         Mount reader = shared.new Mount(2);
 
-        reader.assertClientReceived(Messages.invalidation(new Messages.Slot(FILE, 1), 0));
+        reader.assertClientReceived(ClientPackets.invalidation(FILE, 1));
     }
 
     @Test

@@ -1,10 +1,8 @@
 package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.moosefs.recovery.ClientPackets.checkReply;
-import static org.mfsha.moosefs.recovery.ClientPackets.chunkChanged;
+import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
-import static org.mfsha.moosefs.recovery.ClientPackets.lengthChanged;
 import static org.mfsha.moosefs.recovery.ClientPackets.lengthReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.status;
 import static org.mfsha.moosefs.recovery.ClientPackets.write;
@@ -42,18 +40,14 @@ final class LateMountsTest {
     private Mount returnLate(long session) {
         Mount mount = scenario.new Mount(session);
         mount.masterSends(lengthReply(Messages.id(mount.toMaster.removeFirst()), 1));
-        mount.masterSends(checkReply(Messages.id(mount.toMaster.removeFirst()), CHUNK));
-        mount.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
+        mount.assertClientReceived(rangeInvalidation(FILE, 0));
         scenario.advance(110);
         return mount;
     }
 
     private void recoverIdleMount(long session) {
-        Mount mount = returnLate(session);
-        scenario.advance(4_890);
-        mount.masterSends(lengthReply(Messages.id(mount.toMaster.removeFirst()), 1));
-        mount.assertClientReceived(lengthChanged(FILE, 1));
-        scenario.advance(110);
+        returnLate(session);
+        scenario.advance(5_000);
     }
 
     private void appendDirectly() {

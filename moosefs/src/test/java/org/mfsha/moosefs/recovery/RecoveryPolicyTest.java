@@ -2,7 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.mfsha.moosefs.recovery.ClientPackets.chunkChanged;
+import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.createReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.lookup;
@@ -152,8 +152,9 @@ final class RecoveryPolicyTest {
 
             mount.assertForwarded(lookup(1, "b"));
             mount.assertDelivered(lookupReply(1, FILE, CHUNK, 1));
-            mount.assertForwarded(lookup(1, "empty"));
-            mount.assertDelivered(lookupReply(1, FILE, 0, 0));
+            mount.assertForwarded(lookup(1, "sparse"));
+            mount.masterSends(lookupReply(1, FILE, 0, 0));
+            mount.assertClientReceived(lookupReply(1, FILE, 0xff));
         }
 
         @Test
@@ -314,7 +315,7 @@ final class RecoveryPolicyTest {
                     Duration.ZERO);
             Mount mount = scenario.new Mount(1);
 
-            mount.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
+            mount.assertClientReceived(invalidation(FILE, 0));
         }
 
         @Test
@@ -327,7 +328,7 @@ final class RecoveryPolicyTest {
             writer.assertDelivered(status(END, 1, 0));
             Mount late = scenario.new Mount(2);
 
-            late.assertClientReceived(chunkChanged(FILE, 0, 0, 0));
+            late.assertClientReceived(invalidation(FILE, 0));
         }
 
         @Test

@@ -9,8 +9,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PrimitiveIterator;
 import java.util.Set;
-import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -107,8 +107,12 @@ final class Scenario {
         }
 
         @Override
-        public void forEach(long session, LongConsumer action) {
-            byInode.keySet().stream().filter(inode -> isOpen(session, inode)).forEach(action::accept);
+        public PrimitiveIterator.OfLong inodesOf(long session) {
+            return byInode.keySet().stream()
+                    .mapToLong(inode -> inode)
+                    .filter(inode -> isOpen(session, inode))
+                    .sorted()
+                    .iterator();
         }
     }
 

@@ -179,9 +179,7 @@ final class UntrustedClientsTest {
         Mount mount = scenario.new Mount(WRITER);
         assertThat(scenario.policy.isHandedOver()).isTrue();
         mount.toMaster.clear();
-        mount.clientSends(ClientPackets.flock(1, 4));
-        assertThat(mount.toMaster).extracting(packet -> packet.type()).containsExactly(Messages.GETATTR);
-        mount.toMaster.clear();
+        mount.assertDelayed(ClientPackets.flock(1, 4));
 
         scenario.advance(600_000);
 

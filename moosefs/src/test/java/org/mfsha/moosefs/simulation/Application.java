@@ -16,6 +16,8 @@ final class Application {
         READER,
         /** Writes and truncates a file that others only read. */
         TRUNCATER,
+        /** Writes, truncates and reads a file that no other mount uses. */
+        OWNER,
         /** Runs mfsmakesnapshot, and reads the snapshot repeatedly. */
         BACKUP,
         /** Runs mfsfilerepair. */
@@ -95,16 +97,25 @@ final class Application {
                 }
             }
             case READER -> read();
-            case TRUNCATER -> {
-                if (events.percent(50)) {
-                    file.truncate(events.below(CELLS), this::next);
+            case TRUNCATER -> truncateOrWrite(50);
+            case OWNER -> {
+                if (events.percent(70)) {
+                    read();
                 } else {
-                    file.write(events.below(CELLS));
-                    written();
+                    truncateOrWrite(20);
                 }
             }
             case BACKUP -> snapshot.ifPresentOrElse(this::readSnapshot, this::makeSnapshot);
             case OPERATOR -> call(Wire.REPAIR, new Wire().u32(file.inode).root().u8(1), _ -> next());
+        }
+    }
+
+    private void truncateOrWrite(int truncationPercent) {
+        if (events.percent(truncationPercent)) {
+            file.truncate(events.below(CELLS), this::next);
+        } else {
+            file.write(events.below(CELLS));
+            written();
         }
     }
 

@@ -23,7 +23,7 @@ final class Ledger {
     /** How long a cache invalidation may be under way: it is sent together with the writer's reply. */
     private static final long INVALIDATION_TIME = 60 * MILLI;
 
-    /** How long the proxy may need to ask for the chunks of a late mount's files. */
+    /** How long the proxy may need to ask for the lengths of a late mount's files. */
     private static final long QUERY_TIME = 150 * MILLI;
 
     private static final Set<Invariant> CONTENT = Set.of(

@@ -236,6 +236,13 @@ final class Mount {
         }
     }
 
+    /** Keeps the thread that applies notifications busy, as a page does that the kernel is reading. */
+    void stallNotifications(long duration) {
+        events.trace(0, () -> this + " applies no notifications for " + duration / MILLI + " ms");
+        invalidatingUntil = Math.max(invalidatingUntil, events.now() + duration);
+        simulation.during(duration + 10 * SECOND, () -> {});
+    }
+
     /** A separate thread applies notifications in their order. The proxy's take longest, as they cover whole chunks. */
     private void queueNotification(Packet packet) {
         ByteBuffer in = Wire.fields(packet);

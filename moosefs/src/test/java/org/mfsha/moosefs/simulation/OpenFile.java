@@ -13,6 +13,10 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * The system calls and caches for one file in one mount (mfs_fuse.c, readdata.c, extrapackets.c). mfsmount serializes
  * these calls, so the application starts one at a time. After an error, it never continues.
+ *
+ * <p>The mount has three caches of a file: the kernel's pages, its map of chunk locations, and the length. The model
+ * is kinder than the real mount in two ways, each of which hides a stale read that plain MooseFS has too. Another
+ * mount's truncation also empties the map, and each invalidation is followed by a {@code stat} that notices growth.
  */
 final class OpenFile {
     final Mount mount;
@@ -30,6 +34,7 @@ final class OpenFile {
     private final Map<Integer, WriteWorker> workers = new HashMap<>();
     private Optional<Runnable> flushWaiter = Optional.empty();
     private long invalidations;
+    private long length;
     private boolean failed;
 
     OpenFile(Simulation simulation, Mount mount, int inode) {
@@ -73,9 +78,15 @@ final class OpenFile {
     private void buffer(Ledger.Change change) {
         pageCache.remove(change.cell);
         int index = change.cell / cellsPerChunk;
-        locations.remove(index);
+        length = Math.max(length, (change.cell + 1) * cellBytes);
         workers.computeIfAbsent(index, _ -> new WriteWorker(simulation, this, index))
                 .add(change);
+    }
+
+    /** The master's reply to a write also enters the map (writedata.c, write_worker). */
+    void granted(int index, Location location) {
+        locations.put(index, location);
+        length = Math.max(length, location.fileLength());
     }
 
     boolean isFlushing() {
@@ -105,6 +116,7 @@ final class OpenFile {
             Runnable confirmation = simulation.ledger.truncate(this, cells);
             sendTruncation(cells, 0, () -> {
                 dropCaches();
+                length = cells * cellBytes;
                 confirmation.run();
                 done.run();
             });
@@ -158,7 +170,7 @@ final class OpenFile {
         };
         Location known = locations.get(index);
         if (known != null) {
-            readFrom(known, cell, caching, () -> retry.accept(Mount.backoff(failures + 1)));
+            readAt(known, cell, caching, retry, failures);
             return;
         }
         mount.call(Wire.READ_CHUNK, inode, new Wire().u32(inode).u32(index).u8(0), reply -> {
@@ -167,19 +179,21 @@ final class OpenFile {
             } else if (Wire.status(reply.get()) != Wire.OK) {
                 retry.accept(Mount.backoff(failures + 1));
             } else {
-                located(reply.get(), cell, caching, retry, failures);
+                var location = Location.of(reply.get(), simulation.chunkservers);
+                locations.put(index, location);
+                length = location.fileLength();
+                readAt(location, cell, caching, retry, failures);
             }
         });
     }
 
-    private void located(Packet reply, int cell, LongConsumer result, LongConsumer retry, int failures) {
-        var location = Location.of(reply, simulation.chunkservers);
-        if (location.chunkId() == 0 || cell * cellBytes >= location.fileLength()) {
+    /** read_worker. The map keeps a hole like any other location. */
+    private void readAt(Location location, int cell, LongConsumer result, LongConsumer retry, int failures) {
+        if (location.chunkId() == 0 || cell * cellBytes >= length) {
             result.accept(0);
         } else if (location.servers().isEmpty()) {
-            retry.accept(10 * SECOND);
+            retry.accept(location.listsUnreachable() ? Mount.backoff(failures + 1) : 10 * SECOND);
         } else {
-            locations.put(cell / cellsPerChunk, location);
             readFrom(location, cell, result, () -> retry.accept(Mount.backoff(failures + 1)));
         }
     }
@@ -200,23 +214,24 @@ final class OpenFile {
     void notified(int type, ByteBuffer in) {
         invalidations++;
         if (type == Wire.FLENG_HAS_CHANGED) {
-            dropFrom(in.getLong());
+            length = in.getLong();
+            dropFrom(length);
             return;
         }
         int index = in.getInt();
         long chunkId = in.getLong();
         int version = in.getInt();
-        long length = in.getLong();
+        long notifiedLength = in.getLong();
         boolean truncated = in.get() != 0;
         long start = index * Wire.CHUNK_BYTES + (in.hasRemaining() ? in.getInt() : 0);
-        long size = in.hasRemaining() ? in.getInt() : Wire.CHUNK_BYTES;
+        long size = in.hasRemaining() ? Integer.toUnsignedLong(in.getInt()) : Wire.CHUNK_BYTES;
         events.trace(inode, () -> mount + " invalidates " + size / cellBytes + " cells from " + start / cellBytes);
-        locations.computeIfPresent(index, (_, old) -> new Location(length, chunkId, version, old.servers()));
+        locations.computeIfPresent(index, (_, old) -> old.withChunk(chunkId, version));
+        long mastersLength = simulation.master().metadata.file(inode).length;
+        length = truncated ? notifiedLength : Math.max(length, mastersLength);
         if (version == 0 && callsStat) {
             // The kernel asks for the attributes again, and drops the pages beyond the length.
-            pageCache
-                    .tailMap((int) (simulation.master().metadata.file(inode).length / cellBytes))
-                    .clear();
+            pageCache.tailMap((int) (mastersLength / cellBytes)).clear();
         }
         if (truncated) {
             dropFrom(start);

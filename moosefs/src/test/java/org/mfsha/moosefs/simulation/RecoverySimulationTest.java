@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the recovery's model with fixed seeds; {@code make simulate MODEL=recovery} tries new ones. */
 final class RecoverySimulationTest {
@@ -47,21 +47,23 @@ final class RecoverySimulationTest {
         }
     }
 
-    /** Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. */
+    /**
+     * Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. Random runs rarely repeat a
+     * removal, so that search starts at the seeds of {@link Script#LATE_REMOVAL}.
+     */
     @ParameterizedTest
-    @EnumSource(
-            names = {
-                "APPENDS_SURVIVE",
-                "NO_STALE_READ",
-                "NO_ERASED_CHUNK",
-                "TWO_COPIES",
-                "NO_REPEATED_REMOVAL",
-                "ORIGINAL_RESULT",
-                "CHUNKS_EXIST",
-                "VERSIONS_EXIST"
-            })
-    void plainMooseFsViolates(Invariant invariant) {
-        assertThat(LongStream.range(0, SEEDS)
+    @CsvSource({
+        "APPENDS_SURVIVE, 0",
+        "NO_STALE_READ, 0",
+        "NO_ERASED_CHUNK, 0",
+        "TWO_COPIES, 0",
+        "NO_REPEATED_REMOVAL, -1000",
+        "ORIGINAL_RESULT, 0",
+        "CHUNKS_EXIST, 0",
+        "VERSIONS_EXIST, 0"
+    })
+    void plainMooseFsViolates(Invariant invariant, long firstSeed) {
+        assertThat(LongStream.range(firstSeed, firstSeed + SEEDS)
                         .anyMatch(seed -> new Simulation(seed, false, Set.of(invariant), false)
                                 .findViolation()
                                 .isPresent()))

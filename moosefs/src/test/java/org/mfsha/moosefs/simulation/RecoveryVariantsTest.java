@@ -74,11 +74,9 @@ final class RecoveryVariantsTest {
             # All its open files are invalidated, also by the next leader.
             RecoveryPolicy, resume, hasMissedUnknownWrites, false, NO_STALE_READ, -600
             RecoveryPolicy, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
-            # It gets the length of the files that it does not write.
-            CacheRefresh, onReply, BitSet.get, true, NO_STALE_READ, -1100
             # A file lock waits until the invalidations have been sent, and applied.
             CacheRefresh, delays, acquiresLock, false, NO_STALE_READ, -600
-            CacheRefresh, expire, isApplied, true, NO_STALE_READ, -590
+            CacheRefresh, tick, isApplied, true, NO_STALE_READ, -590
             # A direct append overtakes a late mount before its write, and during it.
             RecoveryPolicy, appended, hasUnknownReservations, false, APPENDS_SURVIVE, -700
             RecoveryPolicy, onWriteEnded, isOvertakenMeanwhile, false, APPENDS_SURVIVE, -300

@@ -156,6 +156,27 @@ enum Script {
             simulation.during(2 * SECOND, () -> crashAndCutOff(simulation, files.getLast().mount));
             files.getFirst().mount.after(25 * SECOND, () -> files.getFirst().truncate(1, () -> {}));
         }
+    },
+
+    /** A mount uses a file alone, and applies the proxy's invalidations up to 30 s late. */
+    SLOW_INVALIDATIONS {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            Mount mount = files.getFirst().mount;
+            simulation.add(Kind.OWNER, files.getFirst(), 0);
+            mount.onReconnection.add(() -> mount.stallNotifications(simulation.events.between(0, 30 * SECOND)));
+            simulation.during(
+                    3 * SECOND,
+                    simulation.events.percent(50) ? simulation::crash : () -> crashAndCutOff(simulation, mount));
+        }
+    },
+
+    /** The same with MooseFS 3, whose invalidations have no range. */
+    SLOW_INVALIDATIONS_OF_VERSION_3 {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            SLOW_INVALIDATIONS.start(simulation, files);
+        }
     };
 
     static final int SEEDS = 100;
@@ -165,9 +186,13 @@ enum Script {
     }
 
     Settings settings() {
-        int cells = this == LATE_TRUNCATION ? 2 : 1_024; // That truncation must remove whole chunks.
+        // Their truncations must remove whole chunks.
+        boolean shortChunks =
+                this == LATE_TRUNCATION || this == SLOW_INVALIDATIONS || this == SLOW_INVALIDATIONS_OF_VERSION_3;
+        int major = this == SLOW_INVALIDATIONS_OF_VERSION_3 ? 3 : 4;
+        int cells = shortChunks ? 2 : 1_024;
         return new Settings(
-                4, this != STALLED_APPEND, 3, 2, 2, cells, 0, 0, MILLI, MILLI, MILLI, MILLI, SECOND, SECOND);
+                major, this != STALLED_APPEND, 3, 2, 2, cells, 0, 0, MILLI, MILLI, MILLI, MILLI, SECOND, SECOND);
     }
 
     /** @param files the file in each mount */

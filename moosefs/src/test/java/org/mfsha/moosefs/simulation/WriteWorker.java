@@ -58,7 +58,9 @@ final class WriteWorker {
             int status = reply.map(Wire::status).orElse(Wire.ENOENT);
             buffered.forEach(change -> change.refused |= status != Wire.OK);
             if (status == Wire.OK) {
-                current = Optional.of(new Write(Location.of(reply.orElseThrow(), simulation.chunkservers)));
+                var location = Location.of(reply.orElseThrow(), simulation.chunkservers);
+                file.granted(index, location);
+                current = Optional.of(new Write(location));
                 buffered.forEach(change -> change.lockedAt = events.now());
                 current.get().proceed();
             } else if (status == Wire.LOCKED || status == Wire.EAGAIN) {

@@ -6,10 +6,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.PrimitiveIterator;
 import java.util.Set;
-import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.MooseConstants;
 
@@ -88,8 +88,8 @@ public final class InheritedState {
     public record RecentWrite(long chunkId, long inode, long index) {
         /**
          * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation
-         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the
-         * length itself would hide what the truncating mount has buffered since.
+         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). A notification of
+         * the length itself would hide what the mount has written by the time it applies that notification.
          */
         public static RecentWrite ofTruncation(long inode, long length) {
             return new RecentWrite(0, inode, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));
@@ -104,8 +104,10 @@ public final class InheritedState {
         /** Returns whether the session may have the inode open. Runs in constant time. */
         boolean isOpen(long session, long inode);
 
-        /** Visits the inodes that the session is known to have open. By default, none is known. */
-        default void forEach(long session, LongConsumer action) {}
+        /** Returns the inodes that the session is known to have open, without a copy. By default, none is known. */
+        default PrimitiveIterator.OfLong inodesOf(long session) {
+            return LongStream.empty().iterator();
+        }
 
         /** Returns those of the given sessions that may have the inode open. */
         default Stream<Long> openers(long inode, Set<Long> among) {
@@ -213,11 +215,9 @@ public final class InheritedState {
         return roster;
     }
 
-    /** Returns a new array with the unsigned inode numbers that the session is known to have open. */
-    public int[] openFilesOf(long session) {
-        IntStream.Builder inodes = IntStream.builder();
-        openFiles.forEach(session, inode -> inodes.add((int) inode));
-        return inodes.build().toArray();
+    /** Returns the inodes that the session is known to have open. Needs constant memory, and does not list them yet. */
+    public PrimitiveIterator.OfLong openFilesOf(long session) {
+        return openFiles.inodesOf(session);
     }
 
     /** Returns whether a session is known to have been created after the takeover. Ids ascend (sessions.c). */

@@ -5,7 +5,9 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -63,6 +65,40 @@ public final class OpenInodes implements InheritedState.OpenFiles {
         boolean contains(long inode) {
             int[] table = tables[tableOf(inode)];
             return table != null && table[slot(table, (int) inode)] != 0;
+        }
+    }
+
+    /** Visits the occupied slots of a session's tables, which must not change meanwhile. */
+    private static final class Cursor implements PrimitiveIterator.OfLong {
+        private final int[][] tables;
+        private int table;
+        private int slot;
+
+        Cursor(int[][] tables) {
+            this.tables = tables;
+        }
+
+        @Override
+        public boolean hasNext() {
+            while (table < tables.length) {
+                if (tables[table] == null || slot == tables[table].length) {
+                    table++;
+                    slot = 0;
+                } else if (tables[table][slot] == 0) {
+                    slot++;
+                } else {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        @Override
+        public long nextLong() {
+            if (!hasNext()) {
+                throw new NoSuchElementException();
+            }
+            return Integer.toUnsignedLong(tables[table][slot++]);
         }
     }
 
@@ -206,21 +242,20 @@ public final class OpenInodes implements InheritedState.OpenFiles {
             }
 
             @Override
-            public void forEach(long session, LongConsumer action) {
-                OpenInodes.this.forEach(session, action);
+            public PrimitiveIterator.OfLong inodesOf(long session) {
+                return OpenInodes.this.inodesOf(session);
             }
         };
     }
 
     @Override
-    public void forEach(long session, LongConsumer action) {
-        for (int[] table : sessions.getOrDefault(session, Session.NONE).tables) {
-            for (int slot = 0; table != null && slot < table.length; slot++) {
-                if (table[slot] != 0) {
-                    action.accept(Integer.toUnsignedLong(table[slot]));
-                }
-            }
-        }
+    public PrimitiveIterator.OfLong inodesOf(long session) {
+        return new Cursor(sessions.getOrDefault(session, Session.NONE).tables);
+    }
+
+    /** Passes each inode that the session has open to the action. */
+    void forEach(long session, LongConsumer action) {
+        inodesOf(session).forEachRemaining(action);
     }
 
     @Override
