@@ -12,7 +12,24 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.mfsha.moosefs.wire.Packet;
 
-/** The connection of an mfsmount to its master: it reconnects, and each thread resends its request (mastercomm.c). */
+/**
+ * The connection of an mfsmount to its master: it reconnects, and each thread resends its request (mastercomm.c).
+ *
+ * <p>Together with {@link OpenFile} and {@link WriteWorker}, this models mfsmount 3.0.117 and 4.59.2 with the default
+ * options. The real one differs as follows:
+ *
+ * <ul>
+ *   <li>It closes and reopens files, and the master decides whether it keeps its pages (datacachemgr.c). It also sends
+ *       a list of its open files once a minute.
+ *   <li>It caches attributes, names, and the first chunk's location from a lookup (dirattrcache.c, fdcache.c).
+ *   <li>It has up to 64 blocks of a write in transit, where the model has one. It writes at most 16 chunks of a file at
+ *       once, ends writes sooner with more than 150 workers, and blocks when its write cache is full.
+ *   <li>With {@code mfsfsyncmintime}, a failed write keeps its lock after {@code close}, and asks for the chunk again
+ *       with CONTINUEOP. With {@code mfstimeout}, it abandons requests. Only unit tests cover these.
+ *   <li>It can truncate a file with OPEN, for {@code O_TRUNC}. The master notifies no other mount of that.
+ *   <li>A program can close a file after an error, and continue with a new descriptor.
+ * </ul>
+ */
 final class Mount {
     /** The default of mfsioretries. */
     static final int MAX_RETRIES = 30;

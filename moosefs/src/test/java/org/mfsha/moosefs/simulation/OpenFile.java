@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.mfsha.moosefs.wire.Packet;
 
@@ -58,16 +59,10 @@ final class OpenFile {
 
     /** Reserves an offset, and returns as soon as the data is buffered (mfs_write). */
     void append(Runnable done) {
-        var fields =
-                new Wire().u32(inode).u8(1 | 2 | Wire.TRUNCATE_RESERVE).root().u64(cellBytes);
-        mount.call(Wire.TRUNCATE, inode, fields, reply -> {
-            if (reply.isEmpty()) {
-                fail("an append");
-            } else {
-                int cell = (int) (Wire.fields(reply.get()).getLong() / cellBytes);
-                buffer(simulation.ledger.append(this, cell));
-                done.run();
-            }
+        sendTruncation("an append", 1 | 2 | Wire.TRUNCATE_RESERVE, 1, 0, reply -> {
+            int cell = (int) (Wire.fields(reply).getLong() / cellBytes);
+            buffer(simulation.ledger.append(this, cell));
+            done.run();
         });
     }
 
@@ -114,7 +109,7 @@ final class OpenFile {
     void truncate(int cells, Runnable done) {
         flush(() -> {
             Runnable confirmation = simulation.ledger.truncate(this, cells);
-            sendTruncation(cells, 0, () -> {
+            sendTruncation("a truncation", 1, cells, 0, _ -> {
                 dropCaches();
                 length = cells * cellBytes;
                 confirmation.run();
@@ -123,18 +118,19 @@ final class OpenFile {
         });
     }
 
-    /** do_truncate. */
-    private void sendTruncation(int cells, int failures, Runnable done) {
-        mount.call(Wire.TRUNCATE, inode, new Wire().u32(inode).u8(1).root().u64(cells * cellBytes), reply -> {
-            int status = reply.map(Wire::status).orElse(Wire.CHUNKLOST);
+    /** do_truncate. It also starts again when the mount has given up its wait for a master. */
+    private void sendTruncation(String operation, int flags, int cells, int failures, Consumer<Packet> done) {
+        mount.call(Wire.TRUNCATE, inode, new Wire().u32(inode).u8(flags).root().u64(cells * cellBytes), reply -> {
+            int status = reply.map(Wire::status).orElse(Wire.EIO);
             if (status == Wire.OK) {
-                done.run();
+                done.accept(reply.orElseThrow());
             } else if (status == Wire.CHUNKLOST || failures + 1 >= Mount.MAX_RETRIES) {
-                fail("a truncation");
+                fail(operation);
             } else if (status == Wire.LOCKED) {
-                mount.sleep(10 * Events.MILLI, () -> sendTruncation(cells, failures, done));
+                mount.sleep(10 * Events.MILLI, () -> sendTruncation(operation, flags, cells, failures, done));
             } else {
-                mount.sleep(Mount.backoff(failures + 1), () -> sendTruncation(cells, failures + 1, done));
+                mount.sleep(
+                        Mount.backoff(failures + 1), () -> sendTruncation(operation, flags, cells, failures + 1, done));
             }
         });
     }

@@ -12,16 +12,19 @@ import org.mfsha.moosefs.wire.Packet;
 
 /** Writes a mount's buffered data to one chunk, under as many locks as that takes (writedata.c, write_worker). */
 final class WriteWorker {
-    private static final long CHUNKSERVER_ACTIVITY_TIMEOUT = 5 * SECOND;
     private static final long IDLE_TIMEOUT = 100 * MILLI;
-    private static final long LAST_SEND_TIMEOUT = 65 * SECOND;
-    private static final long LAST_STATUS_TIMEOUT = 80 * SECOND;
 
     private final Simulation simulation;
     private final Events events;
     private final OpenFile file;
     private final Mount mount;
     private final int index;
+
+    /** How long a write waits for a silent chunkserver, sends data, and waits for the last status. */
+    private final long activityTimeout;
+
+    private final long lastSendTimeout;
+    private final long lastStatusTimeout;
     private final Deque<Ledger.Change> buffered = new ArrayDeque<>();
     private Optional<Write> current = Optional.empty();
     private int failures;
@@ -34,6 +37,10 @@ final class WriteWorker {
         this.file = file;
         this.mount = file.mount;
         this.index = index;
+        boolean version3 = simulation.settings.major() == 3;
+        this.activityTimeout = (version3 ? 2 : 5) * SECOND;
+        this.lastSendTimeout = (version3 ? 25 : 65) * SECOND;
+        this.lastStatusTimeout = (version3 ? 30 : 80) * SECOND;
         mount.after(0, this::lock);
     }
 
@@ -98,6 +105,7 @@ final class WriteWorker {
         private int sent;
         private boolean awaitsStatus;
         private boolean stalled;
+        private boolean connected = true;
         private boolean ended;
 
         Write(Location location) {
@@ -109,7 +117,7 @@ final class WriteWorker {
                 return;
             }
             int block = sent;
-            if (!buffered.isEmpty() && events.now() - startedAt < LAST_SEND_TIMEOUT) {
+            if (!buffered.isEmpty() && events.now() - startedAt < lastSendTimeout) {
                 Ledger.Change change = buffered.getFirst();
                 awaitsStatus = true;
                 sent++;
@@ -163,13 +171,15 @@ final class WriteWorker {
         private void stall(Chunkserver server, int position) {
             staleConnections = events.below(4);
             stalled = true;
-            long timeout = server.hasLostHost() && sent == 1 && events.percent(70)
+            boolean connecting = server.hasLostHost() && sent == 1 && events.percent(70);
+            long timeout = connecting
                     ? events.between(500 * MILLI, 2 * SECOND)
-                    : position == 0 ? CHUNKSERVER_ACTIVITY_TIMEOUT : startedAt + LAST_STATUS_TIMEOUT - events.now();
+                    : position == 0 ? activityTimeout : startedAt + lastStatusTimeout - events.now();
             // A rebooted host answers the next keepalive message with a reset.
             long reset = server.hasLostHost() ? server.returnsAt - events.now() + SECOND : Long.MAX_VALUE;
             mount.after(Math.min(timeout, reset), () -> {
                 if (stalled) {
+                    connected = !connecting || position > 0;
                     end(false);
                 }
             });
@@ -199,17 +209,20 @@ final class WriteWorker {
                     .u64(location.chunkId())
                     .u32(file.inode)
                     .u32(index)
-                    .u64(length)
+                    .u64(connected ? length : 0)
                     .u8(0);
             if (simulation.settings.major() == 4) {
-                fields.u32(firstSent * cellBytes).u32((lastSent - firstSent + 1) * cellBytes);
+                fields.u32(connected ? firstSent * cellBytes : 0)
+                        .u32(connected ? (lastSent - firstSent + 1) * cellBytes : 0);
             }
-            boolean evident = ((long) index * cellsPerChunk + lastSent + 1) * cellBytes > length;
+            boolean evident = !connected || ((long) index * cellsPerChunk + lastSent + 1) * cellBytes > length;
             mount.call(Wire.WRITE_CHUNK_END, file.inode, fields, reply -> ended(reply, succeeded, evident));
         }
 
         private void ended(Optional<Packet> reply, boolean succeeded, boolean evident) {
-            if (reply.filter(found -> Wire.status(found) == Wire.OK).isEmpty()) {
+            // A write that has reached no chunkserver ignores the reply.
+            if (connected
+                    && reply.filter(found -> Wire.status(found) == Wire.OK).isEmpty()) {
                 file.fail("the end of a write");
                 return;
             }
