@@ -298,15 +298,17 @@ public final class Takeover {
         Instant listeningAt = Instant.ofEpochMilli(System.currentTimeMillis());
 
         // The proxy admits the clients only when mfsmaster has their append reservations.
-        Set<Long> carriedOver =
-                recovery.isProxying() ? reservations.restore(takeover.reservations(), master.interposer()) : Set.of();
+        AppendReservations restored = recovery.isProxying()
+                ? reservations.restore(takeover.reservations(), master.interposer())
+                : AppendReservations.UNKNOWN;
         Set<PreviousMaster.Evidence> evidence = request.evidence(adoption, cluster.history()::of);
         Duration outage = recovery.outage();
         var previous = new PreviousMaster(
                 promoted.inherited(),
                 promoted.mounts(),
                 chunks,
-                carriedOver,
+                restored.sessions(),
+                restored.files(),
                 evidence,
                 outage,
                 absentMounts.before(outage));

@@ -113,11 +113,12 @@ public final class ReservationTransfer {
     /**
      * Restores reservations in the local mfsmaster, while the recovery proxy still holds all clients.
      *
-     * @return the sessions whose reservations are all in force again
+     * @return the reservations. After a failure, they are complete for no session, but any of them may have been made
      */
-    public Set<Long> restore(Future<AppendReservations> fetched, Interposer interposer) {
+    public AppendReservations restore(Future<AppendReservations> fetched, Interposer interposer) {
+        AppendReservations reservations = AppendReservations.UNKNOWN;
         try {
-            AppendReservations reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            reservations = fetched.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (!reservations.files().isEmpty()) {
                 clientOf(interposer).restore(reservations);
                 LOG.log(
@@ -125,7 +126,7 @@ public final class ReservationTransfer {
                         "restored the append reservations of {0} files",
                         reservations.files().size());
             }
-            return reservations.sessions();
+            return reservations;
         } catch (IOException | ExecutionException | TimeoutException e) {
             LOG.log(
                     Level.WARNING,
@@ -135,6 +136,6 @@ public final class ReservationTransfer {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return Set.of();
+        return reservations.incompleteFor(reservations.sessions());
     }
 }

@@ -33,6 +33,7 @@ final class Messages {
     static final int FLOCK = 492;
     static final int POSIX_LOCK = 494;
     static final int CHUNK_HAS_CHANGED = 702;
+    static final int LENGTH_HAS_CHANGED = 703;
 
     static final int OK = 0;
     static final int EEXIST = 5;

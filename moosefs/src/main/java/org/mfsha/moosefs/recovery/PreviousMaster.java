@@ -3,12 +3,14 @@ package org.mfsha.moosefs.recovery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.wire.AppendReservations.Reserved;
 
 /**
  * Describes the previous master, and so determines which protections the recovery proxy applies. Immutable.
@@ -33,6 +35,7 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
  * @param inherited the state of its clients, as derived from the changelog
  * @param chunks what the takeover has done about its unfinished chunk operations; writes to undone chunks fail
  * @param carriedOver the sessions whose append reservations the new master has, so that no append waits for them
+ * @param restored the reservations that the agent has tried to make in the new master
  * @param outage upper bound for how long the clients have been without a master
  * @param absent the mounts that it had not recovered after its own takeover, as of its last report
  */
@@ -41,6 +44,7 @@ public record PreviousMaster(
         PreviousMounts mounts,
         ChunkResolution chunks,
         Set<Long> carriedOver,
+        List<Reserved> restored,
         Set<Evidence> evidence,
         Duration outage,
         AbsentMounts absent) {
@@ -56,9 +60,10 @@ public record PreviousMaster(
         REPLIES_DELIVERED
     }
 
-    /** Copies the sets. */
+    /** Copies the collections. */
     public PreviousMaster {
         carriedOver = Set.copyOf(carriedOver);
+        restored = List.copyOf(restored);
         evidence = Set.copyOf(evidence);
     }
 

@@ -69,6 +69,7 @@ public final class RecoveryPolicy {
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
     private final UndoneWrites undone;
+    private final RestoredReservations restored;
     private final ResentCreates resentCreates;
     private final ResentRequests resent;
     private final ChunkLocks locks = new ChunkLocks();
@@ -113,6 +114,7 @@ public final class RecoveryPolicy {
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.undone = new UndoneWrites(inherited, now);
+        this.restored = new RestoredReservations(previous.restored());
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
@@ -341,7 +343,7 @@ public final class RecoveryPolicy {
     /** Handles a message from the master. */
     public void onReply(Client client, Packet reply, long now) {
         client.received(reply);
-        if (!client.refresh.onReply(reply, now)) {
+        if (!restored.isAnnouncedBy(reply) && !client.refresh.onReply(reply, now)) {
             scheduler.snapshotReads.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
         }
     }
@@ -538,6 +540,7 @@ public final class RecoveryPolicy {
         handingOver = true;
         handoverStartedAt = now;
         scheduler.othersAreDirect();
+        restored.othersAreDirect();
         resent.othersAreDirect();
     }
 
@@ -662,6 +665,7 @@ public final class RecoveryPolicy {
 
     private void noteArrival(Request request) {
         chunkRepair.requested(request);
+        restored.requested(request);
         if (request.type == Messages.WRITE_CHUNK) {
             trackBufferedWrite(request, request.slot.orElseThrow());
         } else if (request.catchingUp) {

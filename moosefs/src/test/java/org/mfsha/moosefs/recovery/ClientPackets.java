@@ -142,6 +142,15 @@ final class ClientPackets {
                         .put((byte) 0));
     }
 
+    /** Builds the reply to the CHECK of one chunk. */
+    static Packet checkReply(int id, long chunk) {
+        return packet(441, buffer().putInt(id).putLong(chunk).putInt(1));
+    }
+
+    static Packet lengthChanged(int inode, long length) {
+        return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
+    }
+
     static Packet createReply(int id, int openFlags, int inode) {
         return packet(483, attributes(buffer().putInt(id).put((byte) openFlags).putInt(inode)));
     }

@@ -19,6 +19,7 @@ import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+import org.mfsha.moosefs.wire.AppendReservations.Reserved;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
@@ -38,6 +39,7 @@ final class Scenario {
     private final Duration outage;
     private final Set<Evidence> evidence = EnumSet.noneOf(Evidence.class);
     private Set<Long> carriedOver = Set.of();
+    private List<Reserved> restored = List.of();
     private Map<Long, Duration> disconnectedFor = Map.of();
     private ChunkResolution chunks = ChunkResolution.NONE;
     private AbsentMounts absent = AbsentMounts.NONE;
@@ -65,12 +67,17 @@ final class Scenario {
     private void restart() {
         var mounts = new PreviousMounts(Map.of(), disconnectedFor);
         policy = new RecoveryPolicy(
-                new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage, absent), now);
+                new PreviousMaster(inherited, mounts, chunks, carriedOver, restored, evidence, outage, absent), now);
         advance(0);
     }
 
     void restartWithReservationsOf(Set<Long> sessions) {
         carriedOver = sessions;
+        restart();
+    }
+
+    void restartWithRestored(List<Reserved> files) {
+        restored = files;
         restart();
     }
 

@@ -80,7 +80,7 @@ final class Leader {
         var outage = Duration.ofNanos(now - predecessor.outageStart);
         AbsentMounts absent = simulation.fetchedAbsentMounts();
         absent.mounts().forEach(_ -> simulation.count("absent mounts inherited"));
-        var previous = new PreviousMaster(inherited, mounts, chunks, carriedOver, evidence, outage, absent);
+        var previous = new PreviousMaster(inherited, mounts, chunks, carriedOver, List.of(), evidence, outage, absent);
         policy = new RecoveryPolicy(previous, now);
         departed = previous.departed();
         notCarriedOver = previous.notCarriedOver();

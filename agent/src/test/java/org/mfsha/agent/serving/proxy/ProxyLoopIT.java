@@ -429,6 +429,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 new PreviousMounts(Map.of(), absentFor),
                 ChunkResolution.NONE,
                 Set.of(),
+                List.of(),
                 Set.of(Evidence.CHANGELOG_COMPLETE),
                 Duration.ZERO,
                 AbsentMounts.NONE);
