@@ -37,6 +37,7 @@ final class Messages {
 
     static final int OK = 0;
     static final int EEXIST = 5;
+    static final int NOCHUNK = 13;
     static final int NOSPACE = 21;
     static final int EIO = 22;
 
@@ -66,6 +67,9 @@ final class Messages {
 
     /** SUSTAINED_INODES (old and new), AMTIME_INODES, OPDATA and WFLAGS have neither a message id nor a reply. */
     private static final Set<Integer> ONE_WAY = Set.of(499, 700, 701, 710, 711);
+
+    /** 2^32 - 1, which exceeds MAX_INDEX (filesystem.c). */
+    private static final int NO_INDEX = -1;
 
     private static final int TRUNCATE_UPDATE = 2;
     private static final int TRUNCATE_RESERVE = 8;
@@ -260,30 +264,29 @@ final class Messages {
     }
 
     /**
-     * Builds a WRITE_CHUNK_END that only unlocks the chunk. With length 0 and no index, it modifies nothing and
-     * triggers no notification.
+     * Builds a WRITE_CHUNK_END that only unlocks the chunk. With length 0 and no index, it modifies no file and
+     * triggers no notification. Its inode is 0. The master would otherwise take the session for the file's last writer,
+     * and let it keep its cached pages at the next open (datacachemgr.c, dcm_modify; 3.0.117 and 4.59.2).
      */
-    static Packet unlock(int id, long chunkId, long inode) {
+    static Packet unlock(int id, long chunkId) {
         return new Packet(
                 WRITE_CHUNK_END,
-                ByteBuffer.allocate(25)
-                        .putInt(id)
-                        .putLong(chunkId)
-                        .putInt((int) inode)
-                        .array());
+                ByteBuffer.allocate(25).putInt(id).putLong(chunkId).array());
     }
 
     /**
-     * Removes the chunk index from a WRITE_CHUNK_END. The master then notifies the other mounts only of a new file
-     * length, and not of a changed chunk.
+     * Replaces the chunk index in a WRITE_CHUNK_END by one that no file can have. The master only copies the index into
+     * its notifications, so the other mounts change no position of their chunk maps. Removing the index would make the
+     * master announce the file's length instead, which hides a mount's newer data if that mount applies it late
+     * (matoclserv.c, matoclserv_fuse_write_chunk_end; 3.0.117 and 4.59.2).
      */
     static Packet withoutNotification(Packet end) {
+        if (end.payload().length < 29) {
+            return end;
+        }
         return new Packet(
                 WRITE_CHUNK_END,
-                ByteBuffer.allocate(25)
-                        .put(end.payload(), 0, 16)
-                        .put(end.payload(), 20, 9)
-                        .array());
+                ByteBuffer.wrap(end.payload().clone()).putInt(16, NO_INDEX).array());
     }
 
     /** Returns whether mfsmount retries a write request after this reply (writedata.c, write_worker). */
@@ -419,6 +422,14 @@ final class Messages {
                         .putInt((int) slot.inode())
                         .putInt((int) slot.index())
                         .array());
+    }
+
+    /** Returns the chunk id in the reply to {@link #chunkQuery}; 0 for a hole, and empty for an error. */
+    static OptionalLong queriedChunk(Packet reply) {
+        if (reply.payload().length >= 16) {
+            return OptionalLong.of(buffer(reply).getLong(4));
+        }
+        return status(reply) == NOCHUNK ? OptionalLong.of(0) : OptionalLong.empty();
     }
 
     /**

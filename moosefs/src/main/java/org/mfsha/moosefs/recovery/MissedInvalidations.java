@@ -65,7 +65,7 @@ final class MissedInvalidations {
 
     /**
      * Returns the WRITE_CHUNK_END to forward to the master. The request may be a resent one whose chunk a later write
-     * has replaced by a duplicate, so that only a snapshot has the old chunk. In that case, the chunk index is removed.
+     * has replaced by a duplicate, so that only a snapshot has the old chunk. In that case, the chunk index is changed.
      * The master would otherwise direct the other mounts to the snapshot's chunk (matoclserv.c,
      * matoclserv_fuse_write_chunk_end).
      *

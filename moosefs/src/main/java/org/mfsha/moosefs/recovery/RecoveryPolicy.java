@@ -693,6 +693,8 @@ public final class RecoveryPolicy {
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }
+        } else if (request.type == Messages.WRITE_CHUNK_END && reply.type() == Messages.CHECK + 1) {
+            onChunkOfEnd(request, reply, now);
         } else if (request.type == Messages.WRITE_CHUNK_END && reply.type() == Messages.WRITE_CHUNK + 1) {
             onLockForEnd(request, reply, now);
         } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
@@ -711,7 +713,26 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Continues with the end of a write for which {@link RequestScheduler#needsNewLock} has requested a lock. */
+    /**
+     * Requests the lock for the end of a write that {@link RequestScheduler#needsNewLock}, unless the file has lost the
+     * written chunk. The master would then create an empty one, and {@code fsync} would confirm data that is gone. A
+     * duplicate of the written chunk has a higher id. CHECK fails for a file outside the mounted directory.
+     */
+    private void onChunkOfEnd(Request end, Packet reply, long now) {
+        long written = Messages.endedChunk(end.packet);
+        if (Messages.queriedChunk(reply).orElse(written) < written) {
+            failEnd(end, now);
+        } else {
+            end.send(Messages.lockFor(end.packet));
+        }
+    }
+
+    private void failEnd(Request end, long now) {
+        forget(end, now);
+        end.client.endpoint.toClient(Messages.error(end.type, end.id, Messages.EIO));
+    }
+
+    /** Continues with the end of a write for which {@link #onChunkOfEnd} has requested a lock. */
     private void onLockForEnd(Request end, Packet reply, long now) {
         long granted = Messages.grantedChunk(reply);
         if (granted != 0) {
@@ -719,8 +740,7 @@ public final class RecoveryPolicy {
         } else if (Messages.isRetriedByClient(reply)) {
             scheduler.retryLater(end, reply, now);
         } else {
-            forget(end, now);
-            end.client.endpoint.toClient(Messages.error(end.type, end.id, Messages.EIO));
+            failEnd(end, now);
         }
     }
 
@@ -741,7 +761,7 @@ public final class RecoveryPolicy {
         if (granted == 0 || !isOvertakenMeanwhile(request, slot)) {
             return reply;
         }
-        request.client.toMaster(Messages.unlock(Client.UNLOCK_ID, granted, slot.inode()));
+        request.client.toMaster(Messages.unlock(Client.UNLOCK_ID, granted));
         return failOvertaken(request);
     }
 
@@ -827,7 +847,7 @@ public final class RecoveryPolicy {
                 long chunkId = lock.write.chunkId();
                 unlocksInFlight.put(client, chunkId);
                 inheritedLocks.ending(chunkId, true);
-                client.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId, lock.write.inode()));
+                client.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId));
             }
         }
     }

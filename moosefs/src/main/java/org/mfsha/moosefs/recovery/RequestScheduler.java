@@ -380,7 +380,9 @@ final class RequestScheduler {
             request.slot.ifPresent(slot -> locks.forwarded(request, slot));
         }
         if (needsNewLock(request)) {
-            packet = request.continuesWrite() ? Messages.withoutContinuation(packet) : Messages.lockFor(packet);
+            packet = request.continuesWrite()
+                    ? Messages.withoutContinuation(packet)
+                    : Messages.chunkQuery(request.id, Messages.endedSlot(packet));
         } else if (request.type == Messages.WRITE_CHUNK) {
             if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
                 packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);

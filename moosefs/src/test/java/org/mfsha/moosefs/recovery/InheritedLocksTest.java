@@ -37,7 +37,7 @@ final class InheritedLocksTest {
     private final Mount second = scenario.reconnect(2);
 
     private static Packet unlock() {
-        return Messages.unlock(Client.UNLOCK_ID, CHUNK, FILE);
+        return Messages.unlock(Client.UNLOCK_ID, CHUNK);
     }
 
     @Test
@@ -297,13 +297,9 @@ final class InheritedLocksTest {
 
         late.clientSends(writeEnd(1, FILE, CHUNK, 100, 100));
 
-        byte[] withoutIndex = ByteBuffer.allocate(25)
-                .putInt(1)
-                .putLong(CHUNK)
-                .putInt(FILE)
-                .putLong(100)
-                .array();
-        late.assertMasterReceived(new Packet(END, withoutIndex));
+        Packet expected = writeEnd(1, FILE, CHUNK, 100, 100);
+        ByteBuffer.wrap(expected.payload()).putInt(16, -1); // the index
+        late.assertMasterReceived(expected);
     }
 
     @Test

@@ -1,9 +1,10 @@
 package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
+import static org.mfsha.moosefs.recovery.ClientPackets.checkReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.lengthReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.status;
 import static org.mfsha.moosefs.recovery.ClientPackets.write;
 import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
@@ -16,14 +17,18 @@ import static org.mfsha.moosefs.recovery.RecoveryFixtures.WRITE;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests mounts that return after the handover. Sessions 1 and 2 are absent, and session 3 is connected directly. */
 final class LateMountsTest {
+    private static final Packet QUERY = Messages.chunkQuery(1, new Messages.Slot(FILE, 0));
     private static final Packet NEW_LOCK = write(1, FILE, Messages.USE_RESERVED_SPACE);
     private static final Packet GRANT = chunkLocationReply(WRITE, 1, CHUNK, 2);
 
@@ -84,9 +89,11 @@ final class LateMountsTest {
     void endsAnOldWriteUnderANewLockOnTheCurrentChunk() {
         Mount late = returnLate(1);
         late.clientSends(writeEnd(1, FILE, CHUNK - 1));
+        late.masterSends(checkReply(1, CHUNK - 1));
         late.masterSends(status(WRITE, 1, 11)); // LOCKED
         scenario.advance(20_000);
-        late.assertMasterReceived(NEW_LOCK, NEW_LOCK);
+        late.masterSends(checkReply(1, CHUNK)); // The other writer has duplicated the chunk.
+        late.assertMasterReceived(QUERY, NEW_LOCK, QUERY, NEW_LOCK);
 
         late.masterSends(GRANT);
 
@@ -94,10 +101,37 @@ final class LateMountsTest {
         late.assertDelivered(status(END, 1, 0));
     }
 
+    static Stream<Packet> repliesWithoutTheWrittenChunk() {
+        return Stream.of(checkReply(1, 0), status(Messages.CHECK, 1, Messages.NOCHUNK), checkReply(1, CHUNK - 1));
+    }
+
+    @ParameterizedTest
+    @MethodSource("repliesWithoutTheWrittenChunk")
+    void failsTheEndOfAnOldWriteIfTheFileHasLostItsChunk(Packet reply) {
+        Mount late = returnLate(1);
+        late.clientSends(writeEnd(1, FILE, CHUNK));
+
+        late.masterSends(reply);
+
+        late.assertMasterReceived(QUERY);
+        late.assertClientReceived(status(END, 1, Messages.EIO));
+    }
+
+    @Test
+    void endsAnOldWriteToAFileThatHasLeftTheMountedDirectory() {
+        Mount late = returnLate(1);
+        late.clientSends(writeEnd(1, FILE, CHUNK));
+
+        late.masterSends(status(Messages.CHECK, 1, 3)); // ENOENT
+
+        late.assertMasterReceived(QUERY, NEW_LOCK);
+    }
+
     @Test
     void failsTheEndOfAnOldWriteIfItsNewLockIsRefused() {
         Mount late = returnLate(1);
         late.clientSends(writeEnd(1, FILE, CHUNK));
+        late.masterSends(checkReply(1, CHUNK));
 
         late.masterSends(status(WRITE, 1, 3));
 
@@ -148,7 +182,7 @@ final class LateMountsTest {
 
         late.masterSends(GRANT);
 
-        late.assertMasterReceived(Messages.unlock(Client.UNLOCK_ID, CHUNK, FILE));
+        late.assertMasterReceived(Messages.unlock(Client.UNLOCK_ID, CHUNK));
         late.masterSends(status(END, Client.UNLOCK_ID, 0));
         assertFailed(late, WRITE);
     }

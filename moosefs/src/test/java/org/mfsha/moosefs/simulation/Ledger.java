@@ -97,6 +97,7 @@ final class Ledger {
     private final Map<Integer, Long> truncatedAt = new HashMap<>();
     private final Map<OpenFile, Long> overtakenAt = new HashMap<>();
     private final Map<Mount, Long> leftAt = new HashMap<>();
+    private final Set<OpenFile> truncatedAway = new HashSet<>();
     private boolean errorsExpected;
     private long lastValue;
 
@@ -542,10 +543,19 @@ final class Ledger {
                 () -> "a copy holds " + value + " instead of " + history.getLast());
     }
 
+    /** Permits the error of a late mount's write whose chunk a truncation has removed from the file. */
+    void endFailed(OpenFile file, int index, long chunkId, long lockedAt) {
+        if (file.mount.wasCutOff()
+                && truncatedAt.getOrDefault(file.inode, Long.MIN_VALUE) > lockedAt
+                && simulation.master().metadata.chunkAt(file.inode, index) != chunkId) {
+            truncatedAway.add(file);
+        }
+    }
+
     void failed(OpenFile file, String operation) {
         simulation.count("errors");
         require(
-                errorsExpected || overtakenAt.containsKey(file),
+                errorsExpected || overtakenAt.containsKey(file) || truncatedAway.contains(file),
                 Invariant.NO_ERROR,
                 snapshotSources.getOrDefault(file.inode, file.inode),
                 () -> file.mount + " reports an error for " + operation + " of inode " + file.inode);

@@ -356,6 +356,7 @@ final class Master {
             state.chunk(id).version = version;
             state.chunk(id).lockedUntil = lockedUntil;
             state.chunk(id).owner = owner;
+            state.chunk(id).ownerInode = inode;
         });
         if (old == 0) {
             simulation.ledger.chunkCreated(inode, servers.size());
@@ -387,7 +388,8 @@ final class Master {
     /** fs_writeend, which does not check who holds the lock. */
     private void endWrite(Request request, ByteBuffer in) {
         long id = in.getLong();
-        int inode = in.getInt();
+        int named = in.getInt();
+        int inode = named != 0 ? named : metadata.chunk(id).ownerInode; // The proxy's unlock names no file.
         boolean hasIndex = in.limit() >= 29;
         int index = hasIndex ? in.getInt() : 0;
         long length = in.getLong();

@@ -31,8 +31,10 @@ final class Metadata {
         int files;
         long lockedUntil = -1;
 
-        /** The session that locked it last. Only the model knows this. */
+        /** The session that locked it last, and the file through which it did. Only the model knows this. */
         long owner;
+
+        int ownerInode;
     }
 
     final Map<Integer, File> files = new TreeMap<>();

@@ -223,6 +223,7 @@ final class WriteWorker {
             // A write that has reached no chunkserver ignores the reply.
             if (connected
                     && reply.filter(found -> Wire.status(found) == Wire.OK).isEmpty()) {
+                simulation.ledger.endFailed(file, index, location.chunkId(), startedAt);
                 file.fail("the end of a write");
                 return;
             }
