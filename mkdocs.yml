@@ -48,6 +48,7 @@ nav:
       - docs/design/safety.md
       - docs/design/host-requirements.md
       - docs/design/recovery.md
+      - docs/design/synthetic-messages.md
       - docs/design/interposer.md
       - docs/design/proposal.md
       - native/README.md
