@@ -3,7 +3,6 @@ package org.mfsha.moosefs.recovery;
 import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -27,29 +27,24 @@ import org.mfsha.moosefs.wire.Packet;
  * chunk_do_jobs), and erases a missing chunk if it lies beyond the end of its file (chunk_fileloop_task, 3.0.117 to
  * 4.59.2).
  *
- * <p>The proxy retries a request for such a chunk until mfsmaster has done so. If it is safe, the proxy shortens the
- * wait with a REPAIR. That request applies to the whole file, so the proxy first checks that every other chunk of the
- * file has two valid copies.
+ * <p>The proxy retries a request for such a chunk until mfsmaster has done so. It shortens the wait with a REPAIR only
+ * if that is harmless at any delay. A REPAIR erases every chunk of the file that has no valid copy when mfsmaster
+ * executes it (filesystem.c, fs_repair), and any chunk can lose its copies by then. The file must therefore have no
+ * confirmed data:
  *
  * <ul>
- *   <li>REPAIR accepts any version, so a version is repaired only if all chunkservers are connected and the chunk has
- *       two copies. With MooseFS 3, the proxy leaves this to mfsmaster, because a REPAIR would erase the chunk if both
- *       copies disappeared just then.
- *   <li>A chunk is erased only if it was created empty and no write to it has ended. While a chunkserver is absent, the
- *       requesting session must also be the only one that could have written it. The write then creates it again.
+ *   <li>Each of its chunks was created empty, and no write to it has ended. While a chunkserver is absent, the
+ *       requesting session must also be the only one that could have written it.
+ *   <li>No write to the file ends between the query of its chunks and the reply to the REPAIR ({@link #delaysEnd}).
  * </ul>
+ *
+ * <p>The write then creates its chunk again. The proxy never repairs a version, because that chunk has data.
  *
  * <p>The queries use the connection and the message id of the refused request.
  */
 final class ChunkRepair {
     /** How long the proxy keeps trying to repair chunks: one pass of mfsmaster's chunk loop, and a margin. */
     static final long TIMEOUT = MooseConstants.CHUNK_LOOP_TIME.plusMinutes(1).toNanos();
-
-    /**
-     * The maximum age of the query results on which a REPAIR is based. Older results are requested again, because the
-     * master may have been suspended and have lost its chunkservers since.
-     */
-    static final long QUERY_LIFETIME = Duration.ofMillis(500).toNanos();
 
     /**
      * The status CHUNKLOST, which means that a chunk has no valid copy. mfsmaster returns it only while all
@@ -96,7 +91,6 @@ final class ChunkRepair {
     private static final class Diagnosis {
         final Deque<Slot> unchecked = new ArrayDeque<>();
         Step step = Step.NONE;
-        long startedAt;
         boolean allChunkservers;
 
         /**
@@ -109,7 +103,7 @@ final class ChunkRepair {
 
         /**
          * The number of the file's chunks without a valid copy that the takeover does not explain. It is negative if a
-         * chunk of the file has only one valid copy. A REPAIR is sent only if it is 0.
+         * chunk of the file has a valid copy. A REPAIR is sent only if it is 0.
          */
         long unexplained;
     }
@@ -162,7 +156,6 @@ final class ChunkRepair {
             return false;
         }
         firstQueryAt = firstQueryAt.or(() -> Optional.of(now));
-        diagnosis.startedAt = now;
         diagnosis.allChunkservers = Messages.status(reply) == CHUNK_LOST;
         send(request, Step.MASTER_VERSION, query(request, GET_VERSION));
         return true;
@@ -177,11 +170,18 @@ final class ChunkRepair {
         return diagnosis != null && diagnosis.step != Step.NONE && diagnosis.step != Step.RULED_OUT;
     }
 
+    /** Returns whether the end of a write must wait, because a REPAIR of its file may be on its way. */
+    boolean delaysEnd(Request end) {
+        long inode = Messages.inode(end.packet);
+        return refused.keySet().stream()
+                .anyMatch(request -> isQuerying(request) && Messages.inode(request.packet) == inode);
+    }
+
     /**
      * Handles the master's reply to a query about the request's chunk, and sends the next query or a REPAIR if one is
      * needed. If no further query is in flight afterwards, the caller retries the request.
      */
-    void onReply(Request request, Packet reply, long now) {
+    void onReply(Request request, Packet reply) {
         Diagnosis diagnosis = requireNonNull(refused.get(request));
         Step answered = diagnosis.step;
         diagnosis.step = Step.NONE;
@@ -193,22 +193,20 @@ final class ChunkRepair {
                 send(request, Step.FILE, query(request, Messages.CHECK, slot.inode()));
             }
             case FILE -> {
-                // The reply counts the chunks with 0, 1, 2 and more valid copies.
-                diagnosis.unexplained = length >= 48 && Messages.u32(reply, 8) == 0 ? Messages.u32(reply, 4) : -1;
+                diagnosis.unexplained = hasOnlyMissingChunks(reply) ? Messages.u32(reply, 4) : -1;
                 send(request, Step.CHUNK, Messages.chunkQuery(request.id, slot));
             }
-            case CHUNK -> onChunk(request, diagnosis, reply, now);
+            case CHUNK -> onChunk(request, diagnosis, reply);
             case OTHER_EMPTY_CHUNK -> {
                 Slot other = diagnosis.unchecked.remove();
                 if (wasNeverCreated(other, reply)) {
                     diagnosis.unexplained--;
                     diagnosis.allRequested &= requestedAgain.contains(other);
                 }
-                eraseIfSafe(request, diagnosis, now);
+                eraseIfSafe(request, diagnosis);
             }
             case REPAIR -> {
-                // The REPAIR has failed. mfsmaster will correct a wrong version itself, so retrying helps in that case.
-                // It never erases an empty chunk within the file, so that request gets its error now.
+                // mfsmaster itself never erases an empty chunk within the file, so the request gets its error now.
                 if (Messages.status(reply) != Messages.OK && emptyChunks.containsKey(slot)) {
                     diagnosis.step = Step.RULED_OUT;
                 }
@@ -217,9 +215,8 @@ final class ChunkRepair {
         }
     }
 
-    private void onChunk(Request request, Diagnosis diagnosis, Packet reply, long now) {
+    private void onChunk(Request request, Diagnosis diagnosis, Packet reply) {
         Slot slot = request.slot.orElseThrow();
-        int copies = copiesIfAllHaveWrongVersion(reply);
         diagnosis.unexplained--;
         if (wasNeverCreated(slot, reply)) {
             diagnosis.allRequested = requestedAgain.contains(slot);
@@ -227,18 +224,16 @@ final class ChunkRepair {
             emptyChunks.keySet().stream()
                     .filter(other -> other.inode() == slot.inode() && !other.equals(slot))
                     .forEach(diagnosis.unchecked::add);
-            eraseIfSafe(request, diagnosis, now);
-        } else if (copies == 0) {
+            eraseIfSafe(request, diagnosis);
+        } else if (!hasOnlyWrongVersions(reply)) {
             diagnosis.step = Step.RULED_OUT;
-        } else if (hasSeenBestVersion(diagnosis, copies)
-                && diagnosis.majorVersion == 4
-                && othersAreIntact(diagnosis, now)) {
-            repair(request, false);
         }
     }
 
-    private static boolean hasSeenBestVersion(Diagnosis diagnosis, int copies) {
-        return copies >= 2 && diagnosis.allChunkservers;
+    /** The reply to the CHECK of a file counts its chunks with 0 to 10 valid copies, and then its holes. */
+    private static boolean hasOnlyMissingChunks(Packet reply) {
+        return reply.payload().length >= 48
+                && IntStream.rangeClosed(1, 10).allMatch(copies -> Messages.u32(reply, 4 + 4 * copies) == 0);
     }
 
     private boolean wasNeverCreated(Slot slot, Packet reply) {
@@ -246,11 +241,7 @@ final class ChunkRepair {
                 && Long.valueOf(ByteBuffer.wrap(reply.payload()).getLong(4)).equals(emptyChunks.get(slot));
     }
 
-    private static boolean othersAreIntact(Diagnosis diagnosis, long now) {
-        return diagnosis.unexplained == 0 && now - diagnosis.startedAt < QUERY_LIFETIME;
-    }
-
-    private void eraseIfSafe(Request request, Diagnosis diagnosis, long now) {
+    private void eraseIfSafe(Request request, Diagnosis diagnosis) {
         long inode = request.slot.orElseThrow().inode();
         Slot next = diagnosis.unchecked.peek();
         if (next != null) {
@@ -262,7 +253,7 @@ final class ChunkRepair {
                         && diagnosis.allRequested
                         && !inheritedLocks.affects(inode)
                         && inherited.openers(inode).limit(2).toList().equals(List.of(request.session())));
-        if (unwritten && othersAreIntact(diagnosis, now) && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
+        if (unwritten && diagnosis.unexplained == 0 && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
             repair(request, diagnosis.majorVersion == 4); // MooseFS 3 has no flags, and always erases.
         }
     }
@@ -282,14 +273,12 @@ final class ChunkRepair {
         send(request, Step.REPAIR, repair);
     }
 
-    private static int copiesIfAllHaveWrongVersion(Packet reply) {
+    private static boolean hasOnlyWrongVersions(Packet reply) {
         int copies = Math.max(0, reply.payload().length - COPIES_OFFSET) / COPY_BYTES;
-        for (int copy = 1; copy <= copies; copy++) {
-            if (!WRONG_VERSION.contains(Messages.u8(reply, COPIES_OFFSET + copy * COPY_BYTES - 1))) {
-                return 0;
-            }
-        }
-        return copies;
+        return copies > 0
+                && IntStream.rangeClosed(1, copies)
+                        .map(copy -> Messages.u8(reply, COPIES_OFFSET + copy * COPY_BYTES - 1))
+                        .allMatch(WRONG_VERSION::contains);
     }
 
     private static Packet query(Request request, int type, long... fields) {

@@ -117,7 +117,7 @@ public final class RecoveryPolicy {
         this.restored = new RestoredReservations(previous.restored());
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
-                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, now);
+                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, chunkRepair, now);
         scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
         previous.chunks().undone().forEach(undone::add);
@@ -689,7 +689,7 @@ public final class RecoveryPolicy {
         if (resentCreates.isVerifying(request)) {
             deliver(request, resentCreates.finish(request, reply));
         } else if (chunkRepair.isQuerying(request)) {
-            chunkRepair.onReply(request, reply, now);
+            chunkRepair.onReply(request, reply);
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }

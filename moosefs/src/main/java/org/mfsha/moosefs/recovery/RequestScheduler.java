@@ -61,6 +61,7 @@ final class RequestScheduler {
     private final BufferedWrites bufferedWrites;
     private final MissedInvalidations invalidations;
     private final ResentRequests resent;
+    private final ChunkRepair chunkRepair;
     private final Set<Request> delayed = new LinkedHashSet<>();
 
     /** The delayed requests by chunk. Until the next tick, it may include some that are no longer delayed. */
@@ -84,6 +85,7 @@ final class RequestScheduler {
             BufferedWrites bufferedWrites,
             MissedInvalidations invalidations,
             ResentRequests resent,
+            ChunkRepair chunkRepair,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
@@ -93,6 +95,7 @@ final class RequestScheduler {
         this.bufferedWrites = bufferedWrites;
         this.invalidations = invalidations;
         this.resent = resent;
+        this.chunkRepair = chunkRepair;
         this.overtaken = new OvertakenWrites(inherited, sessions, locks, now);
         if (inherited.writes().stream().anyMatch(write -> write.shared())) {
             snapshotReads.enable();
@@ -183,6 +186,7 @@ final class RequestScheduler {
         boolean ready = switch (request.type) {
             // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
+            case Messages.WRITE_CHUNK_END -> !chunkRepair.delaysEnd(request);
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet)
                         ? admitsAppend(request, now)

@@ -89,10 +89,9 @@ final class ChunkRepairTest {
     }
 
     @Test
-    void repairsChunkAndRetriesRequest() {
+    void retriesRequestWithoutARepairUntilTheMasterHasCorrectedTheVersion() {
         refuseAndAnswerQueries(4, 1, 0, "23");
-        mount.assertMasterReceived(packet(466, FILE, 0, 0));
-        mount.masterSends(packet(467, 7, 0, 1));
+        mount.assertMasterReceived();
 
         assertRetried();
         mount.assertDelivered(status(464, 1, 0));
@@ -101,9 +100,8 @@ final class ChunkRepairTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3,1,0,22,false", "5,1,0,22,false", "4,2,0,22,false", "4,1,1,22,false", "4,1,0,2,false", "4,1,0,22,true"
-    })
-    void waitsForChunkLoopIfRepairIsUnsafe(int major, int missing, int endangered, String states, boolean absent) {
+    @CsvSource({"3,1,0,22,false", "4,1,0,22,false", "4,2,1,2,false", "4,1,0,22,true"})
+    void waitsForChunkLoopForSixMinutes(int major, int missing, int endangered, String states, boolean absent) {
         refusal = absent ? status(464, 1, 43) : CHUNK_LOST; // CSNOTPRESENT, although all had registered.
         for (int minute = 0; minute < 6; minute++) {
             refuseAndAnswerQueries(major, missing, endangered, states);

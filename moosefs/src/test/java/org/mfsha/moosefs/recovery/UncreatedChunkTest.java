@@ -65,13 +65,18 @@ final class UncreatedChunkTest {
         mount.toClient.clear(); // Cache invalidations.
     }
 
-    private void refuseWrite(int status, int major, int missing, int endangered, long chunk) {
+    /** @param otherCopies the number of valid copies of a further chunk of the file; 0 if it has no such chunk */
+    private void refuseWrite(int status, int major, int missing, int otherCopies, long chunk) {
+        int[] chunksByCopies = new int[12];
+        chunksByCopies[otherCopies] = 1;
+        chunksByCopies[0] = missing;
+        chunksByCopies[11] = 5; // Holes.
         mount.assertForwarded(WRITE);
         mount.masterSends(status(434, 1, status));
         mount.assertMasterReceived(packet(10));
         mount.masterSends(packet(11, major << 16));
         mount.assertMasterReceived(packet(440, FILE));
-        mount.masterSends(packet(441, Arrays.copyOf(new int[] {missing, endangered}, 12)));
+        mount.masterSends(packet(441, chunksByCopies));
         mount.assertMasterReceived(packet(440, FILE, 0));
         mount.masterSends(copies(chunk, 0));
     }
@@ -98,12 +103,14 @@ final class UncreatedChunkTest {
         "true,5,1,0,0,false",
         "true,4,2,0,0,false",
         "true,4,1,1,0,false",
+        "true,4,1,2,0,false",
+        "true,4,1,10,0,false",
         "true,4,1,0,9,false"
     })
-    void erasesOnlyTheEmptyChunkOfAnIntactFile(
-            boolean empty, int major, int missing, int endangered, int otherId, boolean erased) {
+    void erasesAnEmptyChunkOnlyIfItsFileHasNoData(
+            boolean empty, int major, int missing, int otherCopies, int otherId, boolean erased) {
         inherit(1, empty, true, Set.of(1L));
-        refuseWrite(CHUNK_LOST, major, missing, endangered, CHUNK + otherId);
+        refuseWrite(CHUNK_LOST, major, missing, otherCopies, CHUNK + otherId);
         assertErased(erased);
     }
 
@@ -116,14 +123,32 @@ final class UncreatedChunkTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0,0,true", "2,0,false", "0,500,false"})
-    void everyMissingChunkMustHaveJustBeenFoundEmpty(int copiesOfSecond, int delayMillis, boolean erased) {
+    @CsvSource({"0,0,true", "2,0,false", "0,60000,true"})
+    void everyMissingChunkMustBeEmptyHoweverLongTheQueriesTake(int copiesOfSecond, int delayMillis, boolean erased) {
         inherit(2, true, true, Set.of(1L));
         refuseWrite(CHUNK_LOST, 4, 2, 0, CHUNK);
         mount.assertMasterReceived(packet(440, FILE, 1));
         scenario.advance(delayMillis);
         mount.masterSends(copies(CHUNK + 1, copiesOfSecond));
         assertErased(erased);
+    }
+
+    @Test
+    void delaysTheEndOfAWriteToTheFileUntilTheRepairHasBeenExecuted() {
+        inherit(1, true, true, Set.of(1L));
+        refuseWrite(CHUNK_LOST, 4, 1, 0, CHUNK);
+        assertErased(true);
+        Mount other = scenario.new Mount(2);
+        Packet end = ClientPackets.writeEnd(1, FILE, CHUNK + 1);
+
+        other.assertDelayed(end);
+        other.assertForwarded(ClientPackets.writeEnd(2, FILE + 1, CHUNK + 2));
+        scenario.advance(60_000);
+        other.assertMasterReceived();
+
+        mount.masterSends(packet(467, 0, 1, 0));
+        scenario.advance(10);
+        other.assertMasterReceived(end);
     }
 
     @Test

@@ -62,8 +62,6 @@ final class RecoveryVariantsTest {
             InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
             RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, -798
-            # A version is repaired only when that is safe.
-            ChunkRepair, onChunk, hasSeenBestVersion, true, NO_ERASED_CHUNK, -100
             # A small site has placeholder chunkservers.
             PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, -100
             # The handover waits for absent clients.

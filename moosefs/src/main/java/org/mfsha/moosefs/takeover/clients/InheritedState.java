@@ -88,8 +88,8 @@ public final class InheritedState {
     public record RecentWrite(long chunkId, long inode, long index) {
         /**
          * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation
-         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). A notification of
-         * the length itself would hide what the mount has written by the time it applies that notification.
+         * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the
+         * length itself would hide what the mount has written by the time it applies that notification.
          */
         public static RecentWrite ofTruncation(long inode, long length) {
             return new RecentWrite(0, inode, Math.ceilDiv(length, MooseConstants.CHUNK_BYTES));
