@@ -7,6 +7,9 @@
  * - While the agent paces the registration, the reply to a list of chunks waits for the next turn. The chunkserver
  *   sends its next list only after that reply (masterconn.c, masterconn_master_ack).
  *
+ * It also keeps every chunkserver from registering with a virtual IP. Clients would send its data to the chunkserver on
+ * whichever host has that address, while its own copies would still get the current version from mfsmaster.
+ *
  * The layouts of all messages are those of MFSCommunication.h, 3.0.117 to 4.59.2.
  */
 #include "interposer.h"
@@ -20,6 +23,16 @@
 #define REGISTER_BEGIN 60
 #define REGISTER_BEGIN_BYTES (HEADER_BYTES + 55)
 #define PORT_OFFSET (HEADER_BYTES + 9)
+
+/* With AUTH_CODE, the chunkserver repeats that message with a digest between the step and the version. */
+#define DIGEST_BYTES 16
+
+/*
+ * After three refusals, a chunkserver of MooseFS 3 tries an older form of that message, which starts with the same
+ * fields (masterconn.c, new_register_mode; 3.0.117).
+ */
+#define OLD_REGISTER_BEGIN 50
+#define OLD_REGISTER_BEGIN_BYTES (HEADER_BYTES + 13)
 
 /*
  * Only this status and STATUS_OK prove that a deletion has ended. After any other, such as a timeout, an earlier
@@ -138,13 +151,50 @@ static bool is_placeholder(const struct connection *connection, const uint8_t *r
         && decode(registration + PORT_OFFSET, 2) == 0;
 }
 
+/*
+ * Returns the address from which mfsmaster is to see the connection. Linux can choose the virtual IP as the source for
+ * a chunkserver on this host. mfsmaster uses the source only if the chunkserver listens on all addresses
+ * (matocsserv.c, matocsserv_register), so it can also be reached at the host's own address.
+ */
+uint32_t chunkserver_source(const struct connection *connection) {
+    const int64_t source = connection->peer >> 16, own = LOAD(control->own_address);
+    return (uint32_t) (own != 0 && source == LOAD(control->moving_addresses[0]) ? own : source);
+}
+
+/* A chunkserver announces the address on which it listens, which is 0 for all (masterconn_sendregister). */
+static bool has_moving_address(const struct connection *connection, const uint8_t *announced) {
+    const int64_t address = decode(announced, 4) != 0 ? (int64_t) decode(announced, 4) : chunkserver_source(connection);
+    for (int i = 0; i < MAX_MOVING_ADDRESSES && address != 0; i++) {
+        if (address == LOAD(control->moving_addresses[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Handles the start of a registration, which ends with the address and the port. */
+static void scan_registration(struct connection *connection, const uint8_t *registration, size_t length) {
+    if (length == PORT_OFFSET + 2 && is_placeholder(connection, registration)) {
+        connection->role = PLACEHOLDER;
+    } else if ((registration[HEADER_BYTES] == REGISTER_BEGIN || registration[HEADER_BYTES] == OLD_REGISTER_BEGIN)
+        && has_moving_address(connection, registration + length - 6)) {
+        connection->chunkserver.refused = true;
+        /* If the report is lost, the chunkserver's next attempt causes another one. */
+        agent_report((struct event) {REGISTRATION_REFUSED, connection->peer, 0, 0});
+    }
+}
+
 /* Returns how many bytes at the start of an input message are needed, given its header. */
 static size_t needed_bytes(const uint8_t *header) {
     uint64_t type = decode(header, 4), bytes = HEADER_BYTES + decode(header + 4, 4);
     if (type == CSTOMA_DELETE && bytes == DELETION_RESULT_BYTES) {
         return DELETION_RESULT_BYTES;
     }
-    return type == CSTOMA_REGISTER && bytes == REGISTER_BEGIN_BYTES ? PORT_OFFSET + 2 : HEADER_BYTES;
+    if (type == CSTOMA_REGISTER && bytes == REGISTER_BEGIN_BYTES + DIGEST_BYTES) {
+        return MAX_REGISTRATION_BYTES;
+    }
+    const bool may_begin = bytes == REGISTER_BEGIN_BYTES || bytes == OLD_REGISTER_BEGIN_BYTES;
+    return type == CSTOMA_REGISTER && may_begin ? PORT_OFFSET + 2 : HEADER_BYTES;
 }
 
 /* Follows the messages in the bytes that mfsmaster has read from a chunkserver, which is not trusted. */
@@ -164,8 +214,8 @@ void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes,
         }
         if (stored == DELETION_RESULT_BYTES) {
             report_result(connection, server->input);
-        } else if (stored > HEADER_BYTES && is_placeholder(connection, server->input)) {
-            connection->role = PLACEHOLDER;
+        } else if (stored > HEADER_BYTES) {
+            scan_registration(connection, server->input, stored);
         }
         server->skipped = HEADER_BYTES + decode(server->input + 4, 4) - stored;
         server->input_length = 0;

@@ -115,13 +115,19 @@ EXPORTED int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) {
     return fd;
 }
 
-/* The agent can join a session only from that session's address (matoclserv.c, REGISTER_RECONNECT). */
+/*
+ * The agent can join a session only from that session's address (matoclserv.c, REGISTER_RECONNECT). For a chunkserver,
+ * see chunkserver_source.
+ */
 EXPORTED int getpeername(int fd, __SOCKADDR_ARG address, socklen_t *length) {
     const struct connection *connection = connection_of(fd);
-    if (connection == NULL || connection->role != AGENT) {
+    if (connection == NULL || (connection->role != AGENT && connection->role != CHUNKSERVER)) {
         return (int) syscall(SYS_getpeername, (long) fd, address, length);
     }
-    const struct sockaddr_in peer = {.sin_family = AF_INET, .sin_addr = {htonl((uint32_t) (connection->peer >> 16))}};
+    const uint32_t ip =
+        connection->role == AGENT ? (uint32_t) (connection->peer >> 16) : chunkserver_source(connection);
+    const struct sockaddr_in peer = {
+        .sin_family = AF_INET, .sin_port = htons((uint16_t) connection->peer), .sin_addr = {htonl(ip)}};
     memcpy(address.__sockaddr__, &peer, *length < sizeof peer ? *length : sizeof peer);
     *length = sizeof peer;
     return 0;
@@ -156,6 +162,9 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
     connection->loan.to_master += length;
     if (connection->role == CHUNKSERVER) {
         chunkserver_scan_input(connection, buffer, (size_t) length);
+        if (connection->chunkserver.refused) {
+            return 0; /* mfsmaster closes the connection, without having seen the whole registration. */
+        }
     } else if (connection->role == CLIENT) {
         client_scan_input(&connection->client, buffer, (size_t) length);
     } else if (connection->role == METALOGGER) {

@@ -11,7 +11,7 @@
  * dependencies.c  determines the entries for which the reply to a query waits
  * early_opens.c   determines whether an open for reading waits for its own entry
  * records.c       records the replies to changes of names, for the next leader
- * chunkserver.c   defers single messages to a chunkserver until the agent releases them
+ * chunkserver.c   defers single messages to a chunkserver, and refuses one whose address would move
  * loans.c         lends the sockets of clients to the recovery proxy, and takes them back
  * main_loop.c     waits for mfsmaster's descriptors and for the acknowledgements
  * system_log.c    sends mfsmaster's messages to the system log, unless that is blocked
@@ -121,13 +121,17 @@ struct deletion {
     uint8_t message[DELETION_BYTES];
 };
 
+/* The start of a chunkserver's registration with a password, up to its port. No more is stored of any message. */
+#define MAX_REGISTRATION_BYTES (HEADER_BYTES + 27)
+
 /* Used by chunkserver.c. */
 struct chunkserver {
     int64_t stopped_turn; /* control->turn_end when the reply to a list of chunks was deferred; 0 if none is */
     int deletion_count;
     int input_length;
     size_t skipped; /* the bytes of the current input message that remain to be skipped */
-    uint8_t input[DELETION_BYTES];
+    bool refused;   /* whether mfsmaster may read no more from this connection */
+    uint8_t input[MAX_REGISTRATION_BYTES];
     struct deletion deletions[MAX_DELETIONS];
 };
 
@@ -320,6 +324,7 @@ bool chunkserver_may_send(const struct connection *connection, const struct iove
 bool chunkserver_defer(struct connection *connection, const struct iovec *part);
 bool chunkserver_has_deferred(const struct connection *connection);
 size_t chunkserver_take_released(struct connection *connection, uint8_t buffer[MAX_OWN_BYTES]);
+uint32_t chunkserver_source(const struct connection *connection);
 void chunkserver_scan_input(struct connection *connection, const uint8_t *bytes, size_t length);
 
 /* loans.c */

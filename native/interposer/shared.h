@@ -15,9 +15,12 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_6"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_7"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
+
+/* Two for each of the guard's MAX_ADDRESSES. */
+#define MAX_MOVING_ADDRESSES 16
 
 /* Sequentially consistent accesses. The test of all interleavings replaces them. */
 #ifndef LOAD
@@ -53,6 +56,13 @@ struct control {
      */
     int64_t proxy_until;
     int64_t reports_appends; /* not 0 if the proxy needs LOAN_APPENDED */
+
+    /*
+     * The IPv4 addresses with which no chunkserver may register; an unused element is 0. The first one is the virtual
+     * IP to which chunkservers connect. One that connects from it appears to come from own_address, unless that is 0.
+     */
+    int64_t moving_addresses[MAX_MOVING_ADDRESSES];
+    int64_t own_address;
 
     /* These do not change after the interposer has received the page. */
     int64_t metalogger_port;  /* connections to this port are not held */
@@ -140,7 +150,7 @@ struct loan_message {
 };
 
 /* InterposerEvent.java describes the events. */
-enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2, REGISTRATION_STOPPED = 3 };
+enum { DELETION_DEFERRED = 1, DELETION_FINISHED = 2, REGISTRATION_STOPPED = 3, REGISTRATION_REFUSED = 4 };
 
 /* A message from the interposer consists of 1 to MAX_EVENTS of these. */
 struct event {

@@ -189,6 +189,19 @@ int control_allow_early_opens(struct link *link, int64_t allowed) {
     return 0;
 }
 
+/* An address that keeps its position is refused throughout the call. */
+int control_restrict_chunkservers(struct link *link, const uint32_t *moving, int count, uint32_t own) {
+    if (count > MAX_MOVING_ADDRESSES) {
+        errno = EINVAL;
+        return -1;
+    }
+    STORE(link->control->own_address, own);
+    for (int i = 0; i < MAX_MOVING_ADDRESSES; i++) {
+        STORE(link->control->moving_addresses[i], i < count ? moving[i] : 0);
+    }
+    return 0;
+}
+
 /* Passes one end of a new socket pair to the interposer, and returns the other. */
 static int share_pair(struct link *link, int type, struct agent_message message) {
     int pair[2];

@@ -444,6 +444,70 @@ static void real_chunkserver_cannot_become_a_placeholder(void) {
     CHECK(got(server, ""));
 }
 
+/* Returns whether mfsmaster can read a whole registration that announces an address, in two pieces. */
+static bool can_register(uint32_t announced, size_t digest_bytes, size_t split) {
+    uint8_t input[REGISTER_BEGIN_BYTES + DIGEST_BYTES] = {[3] = CSTOMA_REGISTER, [8] = REGISTER_BEGIN};
+    const size_t length = REGISTER_BEGIN_BYTES + digest_bytes;
+    encode(input + 4, length - HEADER_BYTES, 4);
+    encode(input + PORT_OFFSET - 4 + digest_bytes, (uint64_t) announced << 16 | 9422, 6);
+    struct peer *peer = accept_peer(CHUNKSERVER);
+    CHECK(write(peer->remote, input, length) == (ssize_t) length);
+    await_input(peer->fd);
+    const ssize_t first = read(peer->fd, input, split), second = read(peer->fd, input, length);
+    CHECK(close(peer->fd) == 0 && close(peer->remote) == 0);
+    peer_count--;
+    CHECK(second == 0 || first + second == (ssize_t) length);
+    return second != 0;
+}
+
+static void registration_with_a_moving_address_is_refused_at_any_split(void) {
+    const uint32_t moving[] = {0x0a4d0064, 0xc0a80764};
+    CHECK(control_restrict_chunkservers(&agent, moving, 2, 0x0a4d000b) == 0);
+    for (size_t digest_bytes = 0; digest_bytes <= DIGEST_BYTES; digest_bytes += DIGEST_BYTES) {
+        for (size_t split = 1; split < REGISTER_BEGIN_BYTES; split++) {
+            event_count = 0;
+            CHECK(can_register(0x0a4d000b, digest_bytes, split) && can_register(0, digest_bytes, split));
+            CHECK(event_count == 0);
+            CHECK(!can_register(moving[0], digest_bytes, split) && !can_register(moving[1], digest_bytes, split));
+            CHECK(event_count == 2 && events[1].kind == REGISTRATION_REFUSED);
+        }
+    }
+}
+
+/* A list of one chunk has the same length, and its ID is where the registration has the address. */
+static void old_registration_of_moosefs_3_is_refused_but_a_list_of_one_chunk_is_not(void) {
+    const uint32_t moving = 0x0a4d0064;
+    CHECK(control_restrict_chunkservers(&agent, &moving, 1, 0) == 0);
+    uint8_t input[OLD_REGISTER_BEGIN_BYTES] = {[3] = CSTOMA_REGISTER, [7] = 13};
+    encode(input + PORT_OFFSET - 4, (uint64_t) moving << 16 | 9422, 6);
+    for (int is_list = 1; is_list >= 0; is_list--) {
+        input[HEADER_BYTES] = is_list ? REGISTER_BEGIN + 1 : OLD_REGISTER_BEGIN;
+        CHECK(write(server->remote, input, sizeof input) == sizeof input);
+        await_input(server->fd);
+        CHECK(read(server->fd, input, sizeof input) == (is_list ? (ssize_t) sizeof input : 0));
+    }
+}
+
+static uint32_t source_seen_by_mfsmaster(const struct peer *peer) {
+    struct sockaddr_in address = {0};
+    socklen_t length = sizeof address;
+    CHECK(getpeername(peer->fd, (struct sockaddr *) &address, &length) == 0);
+    return ntohl(address.sin_addr.s_addr);
+}
+
+static void chunkserver_that_connects_from_the_virtual_ip_gets_the_own_address_or_is_refused(void) {
+    const uint32_t virtual_ip = INADDR_LOOPBACK, other = 0x0a4d0064, own = 0x0a4d000b;
+    CHECK(control_restrict_chunkservers(&agent, &other, 1, own) == 0);
+    CHECK(source_seen_by_mfsmaster(server) == INADDR_LOOPBACK);
+
+    CHECK(control_restrict_chunkservers(&agent, &virtual_ip, 1, own) == 0);
+    CHECK(source_seen_by_mfsmaster(server) == own && source_seen_by_mfsmaster(client) == virtual_ip);
+    CHECK(can_register(0, 0, 1));
+
+    CHECK(control_restrict_chunkservers(&agent, &virtual_ip, 1, 0) == 0);
+    CHECK(!can_register(0, 0, 1) && can_register(own, 0, 1));
+}
+
 static void start_time_is_backdated_and_the_clock_lags_for_as_long(void) {
     test_time = 100 * SECOND;
     CHECK(control_attach(&agent, getpid()) == 1);
@@ -807,6 +871,9 @@ int main(void) {
     RUN(signal_waits_for_at_most_a_second);
     RUN(output_to_a_placeholder_is_never_held);
     RUN(real_chunkserver_cannot_become_a_placeholder);
+    RUN(registration_with_a_moving_address_is_refused_at_any_split);
+    RUN(old_registration_of_moosefs_3_is_refused_but_a_list_of_one_chunk_is_not);
+    RUN(chunkserver_that_connects_from_the_virtual_ip_gets_the_own_address_or_is_refused);
     RUN_UNATTACHED(start_time_is_backdated_and_the_clock_lags_for_as_long);
     RUN(own_messages_never_split_a_message_and_are_never_split);
     RUN(rest_of_a_message_is_not_mistaken_for_a_deletion);

@@ -156,7 +156,8 @@ final class InitCommand extends BaseCommand {
         out().flush();
     }
 
-    private void permitImport(Config config, PrintWriter out) throws IOException, CommandException {
+    private void permitImport(Config config, PrintWriter out) throws IOException, CommandException, SetupException {
+        HostSetup.requireStationaryChunkservers(config);
         Optional<String> warning = MetadataImport.warning(config);
         if (warning.isPresent()) {
             DataLossOptions.confirm(

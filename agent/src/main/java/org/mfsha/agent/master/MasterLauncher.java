@@ -21,14 +21,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.mfsha.agent.config.ChunkserverAddresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.linux.net.Interposer;
+import org.mfsha.moosefs.config.AddressRemap;
 import org.mfsha.moosefs.config.ChangelogSaveMode;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -72,6 +75,10 @@ public final class MasterLauncher {
     private final Config config;
     private final VirtualIpConfig virtualIpConfig;
     private volatile boolean metaloggerPortOnAllAddresses;
+
+    /** Determined when a standby starts, because a takeover must not wait for the kernel's list of interfaces. */
+    private volatile Optional<Inet4Address> ownAddress = Optional.empty();
+
     private final Path runDirectory;
     private final RunFiles files;
     private final BooleanSupplier unmanagedMasterServing;
@@ -197,8 +204,15 @@ public final class MasterLauncher {
     public void reloadIfChanged(Path replicaDir, GuardedMaster master) throws IOException {
         if (revisionsRead.getOrDefault(replicaDir, -1L) != revision.get()) {
             writeConfiguration(replicaDir);
+            master.interposer().restrictChunkservers(movingAddresses(), ownAddress);
             master.reload();
         }
+    }
+
+    /** Returns the addresses with which no chunkserver may register, under the configuration in effect. */
+    public List<Inet4Address> movingAddresses() throws IOException {
+        MasterConfigFile file = MasterConfigFile.parse(configStore.current().text(SettingsFile.MASTER));
+        return ChunkserverAddresses.moving(config.virtualIpAddresses(), AddressRemap.of(file));
     }
 
     /** Returns the user and group that mfsmaster runs as. */
@@ -294,6 +308,11 @@ public final class MasterLauncher {
         command.addAll(List.of("--", config.master().program().toString(), "-f", "-a", "-c", cfg.toString(), "start"));
         Interposer interposer = openInterposer(replicaDir);
         try {
+            ownAddress = ChunkserverAddresses.own(
+                    config.cluster().self(),
+                    config.virtualIpAddresses(),
+                    Host.local().addresses());
+            interposer.restrictChunkservers(movingAddresses(), ownAddress);
             Process guard = kernel.startGuard(command, interposer);
             return GuardedMaster.attach(guard, interposer, files.log(replicaDir), this::removeStaleVirtualIp);
         } catch (IOException e) {

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -356,6 +357,12 @@ public final class Takeover {
             throw new IOException("SYNCHRONOUS is strict, but replies cannot be held: " + unheld.get());
         }
         SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
+        try {
+            host.virtualIp().refuseChunkservers(unheld.isPresent() ? launcher.movingAddresses() : List.of());
+        } catch (IOException e) {
+            // An outage would be worse. The status reports a chunkserver that then registers with a virtual IP.
+            LOG.log(Level.ERROR, "could not update the firewall rules for the registration of chunkservers", e);
+        }
     }
 
     private LostTail lostTail(TakeoverRequest request) {

@@ -203,7 +203,7 @@ public final class ActiveMaster implements AutoCloseable {
 
     private List<Entry> tasks() {
         Interposer interposer = master().interposer();
-        var deferrals = new DeferralLoop(interposer, cluster.deletions(), recovery.pacing());
+        var deferrals = new DeferralLoop(interposer, cluster.deletions(), recovery.pacing(), chunks.moving());
         var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
         LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
         List<Entry> tasks = new ArrayList<>(List.of(

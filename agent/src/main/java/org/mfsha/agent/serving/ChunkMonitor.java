@@ -41,11 +41,15 @@ final class ChunkMonitor implements LeaderTask {
     /** For this long, the storage classes are not requested again, unless chunks are endangered. */
     private static final long MAX_CLASSES_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
+    /** Without the interposer, each read runs the nft program. None is made while all chunkservers are present. */
+    private static final int ROUNDS_PER_FIREWALL_READ = 5;
+
     private final VirtualIp virtualIp;
     private final KnownChunkservers known;
     private final Placeholders placeholders;
     private final BooleanSupplier olderCandidate;
     private final UnverifiedChunks unverified;
+    private final MovingChunkservers moving;
 
     @GuardedBy("this")
     private boolean registered;
@@ -62,6 +66,9 @@ final class ChunkMonitor implements LeaderTask {
     @GuardedBy("this")
     private long classesReadAt;
 
+    /** Used only by the thread that runs the rounds. */
+    private long rounds;
+
     private volatile Optional<ChunkHealth.Report> report = Optional.empty();
     private volatile List<Problem> problems = List.of();
 
@@ -75,6 +82,7 @@ final class ChunkMonitor implements LeaderTask {
             Placeholders placeholders,
             BooleanSupplier olderCandidate,
             UnverifiedChunks unverified,
+            MovingChunkservers moving,
             ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
         this.virtualIp = virtualIp;
@@ -82,6 +90,7 @@ final class ChunkMonitor implements LeaderTask {
         this.placeholders = placeholders;
         this.olderCandidate = olderCandidate;
         this.unverified = unverified;
+        this.moving = moving;
         this.health = health;
         this.jobs = new ChunkJobStarter(enableJobs);
     }
@@ -93,6 +102,10 @@ final class ChunkMonitor implements LeaderTask {
 
     @Override
     public Optional<Duration> runRound() {
+        if (rounds++ % ROUNDS_PER_FIREWALL_READ == 0
+                && report.filter(latest -> latest.chunkservers().absent() == 0).isEmpty()) {
+            readFirewallRefusals();
+        }
         pollNow();
         return Optional.of(INTERVAL); // With a backoff, the placeholders could miss their keep-alives.
     }
@@ -148,6 +161,7 @@ final class ChunkMonitor implements LeaderTask {
         } catch (IOException e) {
             found.add(unprotected("could not update the placeholder chunkservers: " + Failures.message(e)));
         }
+        moving.problem(list, BootClock.nanos()).ifPresent(found::add);
         if (registered) {
             known.recordCounts(list, chunks);
             var state = new ChunkHealth.Sample(
@@ -161,7 +175,20 @@ final class ChunkMonitor implements LeaderTask {
                     health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
             report = Optional.of(latest);
             found.addAll(latest.problems());
+            if (moving.explainsAbsences(list, BootClock.nanos())) {
+                found.removeIf(problem -> problem.id() == ProblemId.CHUNKSERVERS_DISCONNECTED);
+            }
             unverified.problem(chunks.missingChunks()).ifPresent(found::add);
+        }
+    }
+
+    private void readFirewallRefusals() {
+        long now = BootClock.nanos();
+        try {
+            virtualIp.refusedChunkservers().forEach(source -> moving.onRefused(source, now));
+        } catch (IOException e) {
+            // A missing table is restored elsewhere, and must not delay the chunk jobs.
+            LOG.log(Level.DEBUG, () -> "could not read the refused chunkservers from the firewall: " + e.getMessage());
         }
     }
 

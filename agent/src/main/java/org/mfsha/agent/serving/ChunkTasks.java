@@ -20,6 +20,7 @@ record ChunkTasks(
         ChunkMonitor monitor,
         DeletionVerifier verifier,
         UnverifiedChunks unverified,
+        MovingChunkservers moving,
         HostNames hostNames)
         implements Recovery.ChunkJobs {
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
@@ -41,6 +42,10 @@ record ChunkTasks(
                 virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
         HostNames hostNames = HostNames.using(cluster.members());
+        var moving = new MovingChunkservers(
+                context.settings().virtualIpAddresses(),
+                context.settings().cluster().self().name(),
+                hostNames::of);
         var monitor = new ChunkMonitor(
                 virtualIp,
                 cluster.chunkservers(),
@@ -49,12 +54,13 @@ record ChunkTasks(
                         .voters()
                         .hasOlderCandidate(cluster.members().cluster()),
                 unverified,
+                moving,
                 new ChunkHealth(hostNames::of),
                 () -> {
                     launcher.allowReplication(promoted.replica().directory());
                     promoted.master().reload();
                 });
-        return new ChunkTasks(placeholders, monitor, verifier, unverified, hostNames);
+        return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, hostNames);
     }
 
     @Override

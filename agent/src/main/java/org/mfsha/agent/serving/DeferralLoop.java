@@ -14,18 +14,20 @@ import org.mfsha.moosefs.recovery.Deletion;
 
 /**
  * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are
- * sent.
+ * sent. Also passes on the registrations that it has refused.
  */
 final class DeferralLoop implements LeaderTask {
     private final Interposer interposer;
     private final DeletionProtocol deletions;
     private final Pacing pacing;
+    private final MovingChunkservers moving;
     private boolean hasWaited;
 
-    DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing) {
+    DeferralLoop(Interposer interposer, DeletionProtocol deletions, Pacing pacing, MovingChunkservers moving) {
         this.interposer = interposer;
         this.deletions = deletions;
         this.pacing = pacing;
+        this.moving = moving;
     }
 
     @Override
@@ -63,6 +65,7 @@ final class DeferralLoop implements LeaderTask {
                 deletions.finished(List.of(new Deletion(connection, chunk)));
             case InterposerEvent.RegistrationStopped(long connection, long turnEnd) ->
                 pacing.onStopped(connection, turnEnd, BootClock.nanos());
+            case InterposerEvent.RegistrationRefused refused -> moving.onRefused(refused.source(), BootClock.nanos());
         }
     }
 }

@@ -1,6 +1,7 @@
 package org.mfsha.agent.runtime;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -201,4 +202,12 @@ final class FakeVirtualIp implements VirtualIp {
 
     @Override
     public void preferOwnAddress() {}
+
+    @Override
+    public void refuseChunkservers(List<Inet4Address> addresses) {}
+
+    @Override
+    public List<Inet4Address> refusedChunkservers() {
+        return List.of();
+    }
 }

@@ -149,6 +149,7 @@ class GuideLabTest {
         hosts.awaitSteadyState();
 
         recoverLostChunks(runner);
+        replaceWrongCopies(runner);
         forceFailover(runner);
         startPlainMasterWithoutLeader(runner);
     }
@@ -176,6 +177,33 @@ class GuideLabTest {
 
         throughNewMount("cmp vm/disk.img /root/disk.img; cmp 'vm/mail 1.db' '/root/mail 1.db'");
         shell("w1", "rm -r /mnt/mfs/vm /mnt/mfs/snapshots");
+    }
+
+    /** Gives a copy on m2 the checksums and the data of another chunk, which follow a header of 1 KiB. */
+    private void replaceWrongCopies(GuideRunner runner) throws Exception {
+        shell("w1", """
+                cd /mnt/mfs
+                echo old | dd of=earlier conv=fsync status=none
+                echo new | dd of=overwritten conv=fsync status=none
+                mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
+                """);
+        shell("m2", """
+                set -- $(ssh root@w1 cat /root/pair)
+                systemctl stop moosefs-chunkserver
+                dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
+                systemctl start moosefs-chunkserver
+                """);
+        String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
+        shell("w1", awaitCopies.formatted("overwritten"));
+
+        run(runner, TROUBLESHOOTING, "Find copies that differ");
+        run(runner, TROUBLESHOOTING, "Replace the wrong copies");
+
+        shell("w1", awaitCopies.formatted("earlier"));
+        assertThat(shell("m2", "ls /root/wrong-copies").lines()).hasSize(1);
+        assertThat(shell("w1", "mfsfileinfo -c /mnt/mfs/overwritten")).doesNotContain("different");
+        throughNewMount("grep new overwritten");
+        shell("w1", "rm /mnt/mfs/earlier /mnt/mfs/overwritten");
     }
 
     private void forceFailover(GuideRunner runner) throws Exception {

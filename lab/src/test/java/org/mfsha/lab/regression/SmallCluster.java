@@ -63,7 +63,7 @@ final class SmallCluster implements AutoCloseable {
         return start(spec, site, List.of("REPLICATIONS_DELAY_INIT = 0"));
     }
 
-    private static SmallCluster start(LabSpec spec, SmallSite site, List<String> settings) throws Exception {
+    static SmallCluster start(LabSpec spec, SmallSite site, List<String> settings) throws Exception {
         var small = new SmallCluster(Cluster.prepare(spec));
         try {
             Lab lab = small.lab();

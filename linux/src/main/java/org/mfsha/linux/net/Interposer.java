@@ -39,7 +39,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_6";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_7";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -61,6 +61,8 @@ public final class Interposer implements ReplyControl, AutoCloseable {
             SynchronousLibrary.bind("control_backdate_start", INT, POINTER, LONG);
     private static final NativeFunction ALLOW_EARLY_OPENS =
             SynchronousLibrary.bind("control_allow_early_opens", INT, POINTER, LONG);
+    private static final NativeFunction RESTRICT_CHUNKSERVERS =
+            SynchronousLibrary.bind("control_restrict_chunkservers", INT, POINTER, POINTER, INT, INT);
     private static final NativeFunction OPEN_LOANS = SynchronousLibrary.bind("control_open_loans", INT, POINTER);
     private static final NativeFunction CONNECT_AS = SynchronousLibrary.bind("control_connect_as", INT, POINTER, LONG);
     private static final NativeFunction LEND = SynchronousLibrary.bind("control_lend", INT, POINTER, LONG, LONG);
@@ -266,6 +268,28 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public void allowEarlyOpens(boolean allowed) {
         callIfOpen(ALLOW_EARLY_OPENS, link, allowed ? 1L : 0L);
+    }
+
+    /**
+     * Makes the library close the connection of each chunkserver that registers with one of the given addresses from
+     * now on, and report {@link InterposerEvent.RegistrationRefused}.
+     *
+     * @param moving at most 16 addresses; the first is the virtual IP to which the chunkservers connect
+     * @param own the address that mfsmaster sees instead, if a chunkserver connects from that virtual IP
+     * @throws IOException if there are too many addresses
+     */
+    public synchronized void restrictChunkservers(List<Inet4Address> moving, Optional<Inet4Address> own)
+            throws IOException {
+        if (isOpen) {
+            try (Arena callArena = Arena.ofConfined()) {
+                int[] numbers = moving.stream().mapToInt(SocketName::numberOf).toArray();
+                RESTRICT_CHUNKSERVERS.call(
+                        link,
+                        callArena.allocateFrom(ValueLayout.JAVA_INT, numbers),
+                        numbers.length,
+                        own.map(SocketName::numberOf).orElse(0));
+            }
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.mfsha.linux.net;
 
+import java.net.Inet4Address;
 import java.util.Optional;
 
 /**
@@ -24,12 +25,22 @@ public sealed interface InterposerEvent {
      */
     record RegistrationStopped(long connection, long turnEnd) implements InterposerEvent {}
 
+    /** A chunkserver has tried to register with an address of {@link Interposer#restrictChunkservers}. */
+    record RegistrationRefused(long connection) implements InterposerEvent {
+        /** Returns the address from which it has connected. */
+        public Inet4Address source() {
+            // A literal without dots is the address as one number.
+            return Inet4Address.ofLiteral(Integer.toUnsignedString((int) (connection >>> Short.SIZE)));
+        }
+    }
+
     /** Decodes a {@code struct event} of {@code native/interposer/shared.h}; empty if its kind is unknown. */
     static Optional<InterposerEvent> of(long kind, long connection, long value, long serial) {
         return switch ((int) kind) {
             case 1 -> Optional.of(new DeletionDeferred(connection, value, serial));
             case 2 -> Optional.of(new DeletionFinished(connection, value));
             case 3 -> Optional.of(new RegistrationStopped(connection, value));
+            case 4 -> Optional.of(new RegistrationRefused(connection));
             default -> Optional.empty();
         };
     }

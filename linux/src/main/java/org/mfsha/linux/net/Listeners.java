@@ -2,6 +2,10 @@ package org.mfsha.linux.net;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -10,12 +14,15 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Finds the processes that listen on ports of this host, over IPv4 or IPv6. Only root can identify the processes of
@@ -44,6 +51,18 @@ public final class Listeners {
         }
     }
 
+    /**
+     * A socket that is bound to one address.
+     *
+     * @param protocol "TCP" or "UDP"
+     */
+    public record Bound(String protocol, InetAddress address, Listener listener) {
+        @Override
+        public String toString() {
+            return protocol + " " + address.getHostAddress() + ":" + listener.port() + " (" + listener + ")";
+        }
+    }
+
     private Listeners() {}
 
     /**
@@ -51,22 +70,46 @@ public final class Listeners {
      * proc_pid_fd(5)).
      */
     public static List<Listener> on(Set<Integer> ports) throws IOException {
-        Map<String, Integer> sockets = new HashMap<>();
-        for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
-            sockets.putAll(sockets(Path.of("/proc/thread-self/net", table), ports));
-        }
         Map<Integer, Listener> found = new TreeMap<>();
-        sockets.values().forEach(port -> found.put(port, new Listener(port, 0, "")));
+        for (Bound socket : find(each -> ports.contains(each.listener().port()))) {
+            found.merge(socket.listener().port(), socket.listener(), (old, next) -> next.pid() == 0 ? old : next);
+        }
+        return List.copyOf(found.values());
+    }
+
+    /**
+     * Returns the listening TCP sockets and the unconnected UDP sockets that are bound to one of the addresses, sorted
+     * by port. Sockets that accept all addresses are not included.
+     */
+    public static List<Bound> boundTo(List<Inet4Address> addresses) throws IOException {
+        return find(socket -> addresses.stream().anyMatch(socket.address()::equals)).stream()
+                .distinct()
+                .sorted(Comparator.comparingInt((Bound socket) -> socket.listener().port())
+                        .thenComparing(Bound::toString))
+                .toList();
+    }
+
+    /** The filter sees each socket before its process is identified. */
+    private static List<Bound> find(Predicate<Bound> filter) throws IOException {
+        Map<String, Bound> sockets = new HashMap<>();
+        for (String table : List.of("tcp", "tcp6", "udp", "udp6")) {
+            sockets.putAll(sockets(Path.of("/proc/thread-self/net", table), filter));
+        }
         if (!sockets.isEmpty()) {
             try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
                 for (Path process : processes) {
-                    for (Integer port : portsHeldBy(process, sockets)) {
-                        found.put(port, listener(process, port));
+                    for (String held : heldBy(process, sockets.keySet())) {
+                        sockets.computeIfPresent(
+                                held,
+                                (_, socket) -> new Bound(
+                                        socket.protocol(),
+                                        socket.address(),
+                                        listener(process, socket.listener().port())));
                     }
                 }
             }
         }
-        return List.copyOf(found.values());
+        return List.copyOf(sockets.values());
     }
 
     /**
@@ -95,23 +138,22 @@ public final class Listeners {
         return TcpConnections.listeningPorts((_, inode) -> targets.contains("socket:[" + inode + "]"));
     }
 
-    /**
-     * Maps each socket that is bound to one of the ports to its port. The keys have the form of link targets in
-     * /proc/PID/fd: "socket:[INODE]".
-     */
-    private static Map<String, Integer> sockets(Path table, Set<Integer> ports) throws IOException {
+    /** Returns the selected sockets. The keys have the form of link targets in /proc/PID/fd: "socket:[INODE]". */
+    private static Map<String, Bound> sockets(Path table, Predicate<Bound> filter) throws IOException {
         if (Files.notExists(table)) {
             return Map.of();
         }
-        Map<String, Integer> sockets = new HashMap<>();
-        String listeningState = table.getFileName().toString().startsWith("tcp") ? TCP_LISTENING : UDP_BOUND;
+        Map<String, Bound> sockets = new HashMap<>();
+        boolean isTcp = table.getFileName().toString().startsWith("tcp");
         try (BufferedReader lines = Files.newBufferedReader(table)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] fields = line.strip().split("\\s+", 11);
-                if (fields.length == 11 && fields[3].equals(listeningState)) {
-                    int port = Integer.parseInt(fields[1].substring(fields[1].indexOf(':') + 1), 16);
-                    if (ports.contains(port) && sockets.size() < MAX_SOCKETS) {
-                        sockets.put("socket:[" + fields[9] + "]", port);
+                if (fields.length == 11 && fields[3].equals(isTcp ? TCP_LISTENING : UDP_BOUND)) {
+                    String[] local = fields[1].split(":", 2);
+                    var unidentified = new Listener(Integer.parseInt(local[1], 16), 0, "");
+                    var socket = new Bound(isTcp ? "TCP" : "UDP", address(local[0]), unidentified);
+                    if (filter.test(socket) && sockets.size() < MAX_SOCKETS) {
+                        sockets.put("socket:[" + fields[9] + "]", socket);
                     }
                 }
             }
@@ -119,19 +161,28 @@ public final class Listeners {
         return sockets;
     }
 
-    private static List<Integer> portsHeldBy(Path process, Map<String, Integer> sockets) {
-        List<Integer> ports = new ArrayList<>();
+    /** The kernel prints each 32-bit word in the host's byte order. An IPv4-mapped address becomes an IPv4 address. */
+    private static InetAddress address(String hex) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(hex.length() / 2).order(ByteOrder.nativeOrder());
+        for (int at = 0; at < hex.length(); at += 2 * Integer.BYTES) {
+            bytes.putInt(HexFormat.fromHexDigits(hex, at, at + 2 * Integer.BYTES));
+        }
+        return InetAddress.getByAddress(bytes.array());
+    }
+
+    private static List<String> heldBy(Path process, Set<String> sockets) {
+        List<String> held = new ArrayList<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
             for (Path descriptor : descriptors) {
-                Integer port = sockets.get(target(descriptor));
-                if (port != null) {
-                    ports.add(port);
+                String target = target(descriptor);
+                if (sockets.contains(target)) {
+                    held.add(target);
                 }
             }
         } catch (IOException | DirectoryIteratorException _) {
-            return List.copyOf(ports); // The process has exited, or belongs to another user.
+            return List.copyOf(held); // The process has exited, or belongs to another user.
         }
-        return List.copyOf(ports);
+        return List.copyOf(held);
     }
 
     private static String target(Path descriptor) {

@@ -1,11 +1,16 @@
 package org.mfsha.linux.net;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
 /** An IPv4 address and a port as integers, for passing to C functions. */
 record SocketName(int address, int port) {
     static SocketName of(InetSocketAddress name) {
-        return new SocketName(ByteBuffer.wrap(name.getAddress().getAddress()).getInt(), name.getPort());
+        return new SocketName(numberOf(name.getAddress()), name.getPort());
+    }
+
+    static int numberOf(InetAddress address) {
+        return ByteBuffer.wrap(address.getAddress()).getInt();
     }
 }

@@ -87,6 +87,15 @@ public final class MasterConfigFile {
                 .findFirst();
     }
 
+    /** Returns the number, from 1, of the line that has the effective value of a key; empty if it is not defined. */
+    public OptionalInt lineOf(String key) {
+        return IntStream.rangeClosed(1, lines.size())
+                .filter(number -> definition(lines.get(number - 1))
+                        .filter(matcher -> matcher.group(1).equals(key))
+                        .isPresent())
+                .max();
+    }
+
     /** Returns all defined keys with their effective values, sorted by key. */
     public SortedMap<String, String> values() {
         SortedMap<String, String> values = new TreeMap<>();

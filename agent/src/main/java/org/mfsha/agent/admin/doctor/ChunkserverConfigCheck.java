@@ -106,7 +106,7 @@ public record ChunkserverConfigCheck(
             findings.add(ProblemId.CONFIG_ERROR.local(
                     cfg + " does not set BIND_HOST",
                     "while this host is the leader, this service connects from the virtual "
-                            + "IP, so the next leader sees it under a different address",
+                            + "IP, and mfsha refuses such a chunkserver if it cannot determine the host's own address",
                     "set BIND_HOST in that file to this host's own address, then restart the service"));
         }
         return List.copyOf(findings);

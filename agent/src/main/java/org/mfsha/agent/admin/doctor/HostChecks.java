@@ -119,6 +119,11 @@ public final class HostChecks {
             virtualIp.ifPresent(address -> checks.add(
                     new NameResolutionCheck(resolver.resolve(NameResolutionCheck.DEFAULT_MASTER_HOST), address)));
         }
+        if (inUse.isPresent()) {
+            tryCheck(
+                    "the programs that are tied to the virtual IP",
+                    () -> MovingAddressCheck.of(config, agentState.beforeFirstLeader()));
+        }
         virtualIp.map(this::serving).ifPresent(checks::addAll);
         boolean isNew = !agentState.isRunning() && agentState.beforeFirstLeader();
         tryCheck("systemd", () -> {

@@ -1,41 +1,32 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.net.Inet4Address;
-import java.util.ArrayList;
 import java.util.List;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 
 /**
- * Finds chunkservers and mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's
+ * Finds mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's
  * host if the virtual IP is routed, or is the primary address of its subnet, as it is after the adoption of a master
- * with one address.
+ * with one address. {@link MovingAddressCheck} covers chunkservers.
  */
 record MovingPeersCheck(ServingCheck serving, List<Inet4Address> virtualIps) implements Check {
     @Override
     public String subject() {
-        return "addresses of chunkservers and mounts";
+        return "addresses of mounts";
     }
 
     @Override
     public List<Problem> findings() {
-        List<Problem> findings = new ArrayList<>();
-        if (serving.chunkservers().servers().stream()
-                .anyMatch(server -> server.connected() && isVirtual(server.address()))) {
-            findings.add(ProblemId.WRONG_ADDRESS.local(
-                    "a chunkserver on the master's host connects from the virtual IP",
-                    "it loses that address in the next takeover, which can delay reads and writes of its chunks",
-                    "set BIND_HOST in its mfschunkserver.cfg to that host's own address, then restart it"));
+        if (serving.clients().clients().stream().noneMatch(client -> isVirtual(client.address()))) {
+            return List.of();
         }
-        if (serving.clients().clients().stream().anyMatch(client -> isVirtual(client.address()))) {
-            findings.add(ProblemId.WRONG_ADDRESS.local(
-                    "a mount on the master's host connects from the virtual IP",
-                    "it loses that address in the next takeover, waits for a timeout, "
-                            + "and fails unless the exports allow its new address",
-                    "allow that host's own address in mfsexports.cfg; if this warning remains,"
-                            + " mount again with `-o mfsbind=ADDRESS`"));
-        }
-        return List.copyOf(findings);
+        return List.of(ProblemId.WRONG_ADDRESS.local(
+                "a mount on the master's host connects from the virtual IP",
+                "it loses that address in the next takeover, waits for a timeout, "
+                        + "and fails unless the exports allow its new address",
+                "allow that host's own address in mfsexports.cfg; if this warning remains,"
+                        + " mount again with `-o mfsbind=ADDRESS`"));
     }
 
     private boolean isVirtual(String address) {

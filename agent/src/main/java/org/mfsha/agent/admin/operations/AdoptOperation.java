@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.doctor.BootEdit;
+import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.cluster.Cluster;
@@ -87,12 +88,31 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
                     "could not adopt mfsmaster: " + problem.get().message());
         }
         boolean running = master.isRunning();
+        if (running) {
+            requireStationaryChunkservers(caller);
+        }
         String result =
                 cluster.isExternal() ? adoptByPromotion(request.force()) : adoptByElection(request.force(), caller);
         if (running) {
             caller.progress("Taking the old metadata out of use");
         }
         return running ? result + "\n" + backupNotice() : result;
+    }
+
+    /** The option --force does not skip this check, because the new mfsmaster would refuse such a chunkserver. */
+    private void requireStationaryChunkservers(Caller caller) throws OperationException {
+        MovingAddressCheck check;
+        try {
+            check = MovingAddressCheck.of(currentConfig.get(), true);
+        } catch (IOException e) {
+            throw new OperationException("could not adopt mfsmaster: checking the chunkservers failed: "
+                    + Failures.message(e));
+        }
+        Optional<String> refusal = check.refusal();
+        if (refusal.isPresent()) {
+            throw new OperationException("could not adopt mfsmaster: " + refusal.get());
+        }
+        check.warning().ifPresent(text -> caller.progress("Warning: " + text));
     }
 
     private String adoptByPromotion(boolean force) throws OperationException {

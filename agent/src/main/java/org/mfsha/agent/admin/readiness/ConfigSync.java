@@ -31,6 +31,7 @@ import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.config.ChunkserverAddresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
@@ -315,6 +316,13 @@ public final class ConfigSync {
     private List<String> validateLocally(Update update) throws IOException, InterruptedException {
         List<String> changes = new ArrayList<>(settings.validate(update.settings()));
         store.checkSyntax(update.config());
+        List<Integer> moving = ChunkserverAddresses.movingMappings(
+                update.config().text(SettingsFile.IP_MAP),
+                cluster.members().config().virtualIpAddresses());
+        if (!moving.isEmpty()) {
+            throw new IOException("mfsipmap.cfg:" + moving.getFirst() + ": a chunkserver is mapped to a virtual IP, so"
+                    + " its data could go to another chunkserver; map it to an address that stays with its host");
+        }
         List<String> warnings = launcher.validator().warnings(update.config(), update.accounts());
         if (!warnings.isEmpty()) {
             throw new IOException(String.join("\n", warnings));

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.HostChecks;
+import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.cli.setup.SetupRules.Fact;
 import org.mfsha.agent.cluster.crypto.KeyException;
@@ -92,6 +93,7 @@ public final class HostSetup implements SetupHost {
         } else if (!ImportPermit.of(node.config()).isGranted()) {
             throw NewNode.alreadySetUp(file, "it may not import metadata");
         }
+        requireStationaryChunkservers(node.config());
         var setup = new HostSetup(node, true);
         setup.planAdoption();
         setup.planConfiguration();
@@ -112,11 +114,20 @@ public final class HostSetup implements SetupHost {
         Map<String, String> settings = NodeJoin.settings(HostNetwork.ofThisHost(), token, name, overrides);
         Map<Path, String> files = NodeJoin.missingFiles(token, settings);
         var setup = new HostSetup(NewNode.plan(file, settings, token.key(), files), false);
+        requireStationaryChunkservers(setup.config);
         setup.planMasterUnit(); // This comes first, because the copied files could allow that unit to start.
         files.forEach(setup::planCopy);
         setup.planConfiguration();
         setup.planDelays();
         return setup;
+    }
+
+    /** Fails, and names the line to change, if a chunkserver could be reached through a virtual IP. */
+    public static void requireStationaryChunkservers(Config config) throws SetupException, IOException {
+        Optional<String> refusal = MovingAddressCheck.of(config, true).refusal();
+        if (refusal.isPresent()) {
+            throw new SetupException(refusal.get());
+        }
     }
 
     /** Fails if the agent has run with this configuration. Such a node must leave before it joins again. */

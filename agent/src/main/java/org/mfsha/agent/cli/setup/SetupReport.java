@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
+import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
@@ -55,7 +56,11 @@ public final class SetupReport {
         String metaloggers = first.node().settings().getOrDefault("METALOGGERS", "");
         return "Cluster:    " + nodes + "\nVirtual IP: " + VirtualIpConfig.format(config.virtualIps())
                 + "\nMetadata:   " + metadata + "\n"
-                + (metaloggers.isEmpty() ? "" : "Metaloggers that may read the metadata: " + metaloggers + "\n");
+                + (metaloggers.isEmpty() ? "" : "Metaloggers that may read the metadata: " + metaloggers + "\n")
+                + MovingAddressCheck.of(config, true)
+                        .warning()
+                        .map(text -> "\nWarning: " + text + "\n")
+                        .orElse("");
     }
 
     static String changes(String node, List<String> changes) {

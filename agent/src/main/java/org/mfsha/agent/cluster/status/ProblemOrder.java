@@ -4,6 +4,7 @@ import static org.mfsha.agent.cluster.status.ProblemId.ADDRESSES_CHANGED;
 import static org.mfsha.agent.cluster.status.ProblemId.ADDRESS_MISSING;
 import static org.mfsha.agent.cluster.status.ProblemId.ALL_MOUNTS_REFUSED;
 import static org.mfsha.agent.cluster.status.ProblemId.CHUNKSERVERS_DISCONNECTED;
+import static org.mfsha.agent.cluster.status.ProblemId.CHUNKSERVER_ADDRESS_MOVES;
 import static org.mfsha.agent.cluster.status.ProblemId.CHUNK_REPAIR_DISABLED;
 import static org.mfsha.agent.cluster.status.ProblemId.CLOCK_OFFSET;
 import static org.mfsha.agent.cluster.status.ProblemId.CONFIG_ERROR;
@@ -96,7 +97,13 @@ public final class ProblemOrder {
             case START_BLOCKED -> Set.of(DISK_FAILED, DISK_SPACE_LOW);
             case MASTER_HUNG -> Set.of(DISK_FAILED);
             case VIRTUAL_IP_UNREACHABLE -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED);
-            case NO_CHUNKSERVERS -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED, VIRTUAL_IP_UNREACHABLE, MASTER_HUNG);
+            case NO_CHUNKSERVERS ->
+                Set.of(
+                        ADDRESS_MISSING,
+                        LEADER_ISOLATED,
+                        VIRTUAL_IP_UNREACHABLE,
+                        MASTER_HUNG,
+                        CHUNKSERVER_ADDRESS_MOVES);
             case CHUNKS_MISSING, CHUNKS_ENDANGERED ->
                 Set.of(NODE_UNREACHABLE, CHUNKSERVERS_DISCONNECTED, NO_CHUNKSERVERS, CHUNK_REPAIR_DISABLED);
             case LEADER_LOG_INCOMPLETE, CHUNK_REPAIR_DISABLED, ARCHIVE_FAILED, VERIFICATION_FAILED ->

@@ -336,6 +336,24 @@ final class HostVirtualIp implements VirtualIp {
     }
 
     @Override
+    public synchronized void refuseChunkservers(List<Inet4Address> moving) throws IOException {
+        if (firewall.refuseChunkservers(moving)) {
+            try {
+                firewall.apply(selection.rules());
+            } catch (IOException e) { // A kernel that rejects these rules must still get all others.
+                firewall.refuseChunkservers(List.of());
+                applyAgain(e);
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public synchronized List<Inet4Address> refusedChunkservers() throws IOException {
+        return firewall.refusedChunkservers();
+    }
+
+    @Override
     public synchronized void allowMetaloggers(List<Subnet> sources) throws IOException {
         firewall.allowMetaloggers(sources.stream().map(Subnet::toString).toList());
         if (selection.rules().contains(Firewall.Rule.RESTRICT_METALOGGERS)) {

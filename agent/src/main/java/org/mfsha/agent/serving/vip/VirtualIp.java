@@ -1,6 +1,7 @@
 package org.mfsha.agent.serving.vip;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -231,6 +232,15 @@ public interface VirtualIp extends AutoCloseable {
     /** Stops the announcements and deletes the nftables table. */
     @Override
     void close() throws IOException;
+
+    /**
+     * Makes the firewall drop the registration of each chunkserver that has one of these addresses. Does nothing if
+     * they have not changed.
+     */
+    void refuseChunkservers(List<Inet4Address> addresses) throws IOException;
+
+    /** Returns the sources of the registrations that the firewall has dropped recently. Can run the nft program. */
+    List<Inet4Address> refusedChunkservers() throws IOException;
 
     /** Makes this host's new connections use its own address as their source, even while it has a virtual IP. */
     void preferOwnAddress() throws IOException;

@@ -18,6 +18,7 @@ import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.InterposerProbe;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.linux.net.Listeners.Bound;
 import org.mfsha.linux.net.Listeners.Listener;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -123,10 +124,22 @@ public final class FindingExamples {
                 new ChunkserverAccessCheck(serving(List.of(), List.of(), false), List.of("10.77.0.31:9422")),
                 new MovingPeersCheck(
                         serving(
-                                List.of(new Chunkserver("10.0.0.100", 9422, NEW, true, false, Disks.REGULAR)),
+                                List.of(),
                                 List.of(new Client(1, "10.0.0.100", NEW, "/mnt", "/", false)),
                                 false),
                         List.of(Inet4Address.ofLiteral("10.0.0.100"))),
+                new MovingAddressCheck(
+                        List.of(
+                                new MovingAddressCheck.Setting(CHUNKSERVER, 7, "CSSERV_LISTEN_HOST"),
+                                new MovingAddressCheck.Setting(CHUNKSERVER, 8, "BIND_HOST"),
+                                new MovingAddressCheck.Setting(Path.of("/etc/mfs/mfsipmap.cfg"), 3, "")),
+                        List.of(new Bound("UDP", VIRTUAL_IP, new Listener(5405, 812, "corosync"))),
+                        List.of()),
+                new MovingAddressCheck(
+                        List.of(),
+                        List.of(new Bound("TCP", VIRTUAL_IP, new Listener(9422, 640, "mfschunkserver"))),
+                        List.of()),
+                new MovingAddressCheck(List.of(), List.of(), List.of("10.77.0.100:9422")),
                 new SourceAddressCheck(List.of("10.77.0.99")),
                 new StrandedPeersCheck(
                         List.of("client 127.0.0.1 connects to 127.0.0.1"), Inet4Address.ofLiteral("10.0.0.100")),

@@ -117,21 +117,6 @@ final class MooseFsChecksTest {
         }
 
         @Test
-        void reportsOnlyConnectedChunkserverThatHasTheVirtualIp() {
-            var master = new MasterInfo(VERSION, 7, false);
-            List<Inet4Address> same = List.of(Inet4Address.ofLiteral("10.77.0.31"));
-            List<Inet4Address> other = List.of(Inet4Address.ofLiteral("10.77.0.100"));
-
-            assertThat(onlyFinding(new MovingPeersCheck(check(master, true), same))
-                            .message())
-                    .contains("BIND_HOST");
-            assertThat(new MovingPeersCheck(check(master, false), same).findings())
-                    .isEmpty();
-            assertThat(new MovingPeersCheck(check(master, true), other).findings())
-                    .isEmpty();
-        }
-
-        @Test
         void reportsDisconnectedChunkservers() {
             assertThat(onlyFinding(check(new MasterInfo(VERSION, 7, false), false))
                             .summary())
