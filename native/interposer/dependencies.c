@@ -55,9 +55,13 @@ static const struct {
     {"LINK", "ii--"}, {"TRUNC", "i-c"}, {"SETXATTR", "i----"}, {"SETACL", "a-----------"}, {"SETVERSION", "c--"},
     {"CHUNKADD", "c---"}, {"CHUNKDEL", "c--"}, {"PURGE", "i-"}, {"EMPTYTRASH", "--"}, {"EMPTYSUSTAINED", "--"}};
 
-/* The entries that change no reply to a query, apart from an access time. */
+/*
+ * The entries that change no reply to a query, apart from an access time. SESCHANGED gives a session its current
+ * export, like SESADD, and the reply to that registration waits. CSDBOP changes the list of known chunkservers, whereas
+ * a reply shows the connected ones, which are not replicated (csdb.c). Any client can cause both.
+ */
 static const char *const INVISIBLE[] = {"ACCESS", "RELEASE", "FLOCK", "POSIXLOCK", "SESADD", "SESDEL", "SESCONNECTED",
-    "SESDISCONNECTED", "FREEINODES", "IDLE"};
+    "SESDISCONNECTED", "SESCHANGED", "CSDBOP", "FREEINODES", "IDLE"};
 
 static int64_t versions[1 << TABLE_BITS];
 

@@ -222,6 +222,11 @@ static void error_waits_for_every_visible_change(void) {
     CHECK(!waits_for(MISSING_INODE, "1|ACQUIRE(7,20)") && !waits_for(GETATTR, "1|EMPTYTRASH(5):1,0,21"));
 }
 
+static void entries_that_any_host_can_cause_make_no_query_wait(void) {
+    CHECK(!waits_for(GETATTR, "1|CSDBOP(4,172818463,9422,0)") && !waits_for(LOOKUP, "1|CSDBOP(0,172818463,9422,0)"));
+    CHECK(!waits_for(GETATTR, "1|SESCHANGED(7,#1,1,1,0000,999,999,999,999,0xFFFF,0,9,0x00000000,172818503,/mnt)"));
+}
+
 static void unknown_or_malformed_entry_makes_all_queries_wait(void) {
     const char *const barriers[] = {"1|SETEATTR(9,0,1,0):1,0,0", "1|MOVE(8,a,9,b):21", "1|MOVE(9,a,9,b,1):0",
         "1|LENGTH(9,0,1,1)", "1|LENGTH(x,0,1)", "1|UNLOCK()", "1|UNLINK(9,a)", "1|LENGTH(9,0,1", "|ACCESS(9)",
@@ -599,6 +604,7 @@ int main(void) {
     RUN(attributes_wait_for_a_rename_at_their_ctime);
     RUN(root_of_a_mount_stands_for_any_directory);
     RUN(error_waits_for_every_visible_change);
+    RUN(entries_that_any_host_can_cause_make_no_query_wait);
     RUN(unknown_or_malformed_entry_makes_all_queries_wait);
     RUN(first_entry_stands_for_the_replayed_entries);
     RUN(writing_request_and_unknown_reply_wait_for_all_entries);
