@@ -11,6 +11,8 @@
  */
 #include "interposer.h"
 
+#include <sys/ioctl.h>
+
 /* The longest pause of a connection's output after a declined offer. A busy one could otherwise never be returned. */
 #define RETURN_PAUSE (100 * MILLISECOND)
 
@@ -44,6 +46,21 @@ static bool send_to_proxy(const struct loan_message *message, const int *fds, si
     return send_with_descriptors(loan_channel, message, sizeof *message, fds, count) == 0;
 }
 
+/*
+ * Sends a message that any client can cause in large numbers. These may fill only half of the channel, so that no
+ * report about another client is lost. Fails with EAGAIN beyond that.
+ */
+static bool send_if_room(const struct loan_message *message, const int *fds, size_t count) {
+    int queued, capacity;
+    if (syscall(SYS_ioctl, (long) loan_channel, (long) TIOCOUTQ, &queued) == 0
+        && getsockopt(loan_channel, SOL_SOCKET, SO_SNDBUF, &capacity, &(socklen_t) {sizeof capacity}) == 0
+        && queued > capacity / 2) {
+        errno = EAGAIN;
+        return false;
+    }
+    return send_to_proxy(message, fds, count);
+}
+
 /* Sends a message that cannot wait. If it is lost, the proxy learns that from the status page. */
 static void report_to_proxy(struct loan_message message) {
     if (!send_to_proxy(&message, NULL, 0)) {
@@ -64,7 +81,9 @@ void loans_on_session(struct connection *connection, int64_t reply_end) {
     if (client_awaits_registration(&connection->client)) {
         connection->loan = (struct loan) {.state = DUE, .reply_end = reply_end};
     } else {
-        serve_directly(connection); /* The proxy has missed a request. A mount never sends one so early. */
+        /* The proxy has missed a request. A mount never sends one so early, so this report may be lost. */
+        connection->loan.state = DIRECT;
+        send_if_room(&(struct loan_message) {.kind = LOAN_BYPASSED, .session = connection->client.session}, NULL, 0);
     }
 }
 
@@ -111,7 +130,7 @@ static void lend(struct connection *connection) {
         .register_code = client->register_code,
         .client_version = client->version,
         .session_flags = client->session_flags};
-    if (send_to_proxy(&message, (int[]) {connection->fd, pair[1]}, 2)) {
+    if (send_if_room(&message, (int[]) {connection->fd, pair[1]}, 2)) {
         replace_socket(connection, pair[0]);
         connection->loan = (struct loan) {.state = LENT, .id = message.id};
     } else if (errno == EAGAIN || errno == ETOOMANYREFS) {
@@ -155,7 +174,7 @@ static bool take_back(const struct loan_message *offer, int socket, int64_t now)
 
 /* Returns whether no answer is left. */
 static bool flush_answer(void) {
-    if (unsent_answer.kind != 0 && (send_to_proxy(&unsent_answer, NULL, 0) || errno == EPIPE)) {
+    if (unsent_answer.kind != 0 && (send_if_room(&unsent_answer, NULL, 0) || errno == EPIPE)) {
         unsent_answer.kind = 0;
     }
     return unsent_answer.kind == 0;

@@ -134,6 +134,26 @@ static void report_that_finds_no_room_is_counted(void) {
     CHECK(is_read_directly() && control_has_lost_reports(&agent));
 }
 
+static void client_that_sends_too_early_causes_no_lost_report(void) {
+    fill_channel();
+    mounts[0].session = last_session = 1;
+    deliver_registration(accept_peer(CLIENT), RECONNECT, UINT64_C(1) << 32 | MOUNT_VERSION, REGISTRATION_BYTES);
+    CHECK(is_read_directly());
+    reply_with(MATOCL_FUSE_REGISTER, 0, 1);
+    turn();
+    CHECK(is_read_directly() && !control_has_lost_reports(&agent));
+}
+
+static void loans_leave_room_for_a_report(void) {
+    connect_first();
+    fill_channel();
+    CHECK(proxy_receives().kind == LOAN_APPENDED);
+    turn();
+    control_lend(&agent, INT64_MAX, 1);
+    loans_report_append(2, 20);
+    CHECK(!control_has_lost_reports(&agent));
+}
+
 static void waiting_mount_is_served_without_a_report_when_lending_stops(void) {
     connect_first();
     control_lend(&agent, 0, 0);
@@ -263,6 +283,8 @@ int main(void) {
     RUN(loan_waits_for_the_rest_of_a_keep_alive);
     RUN(frozen_proxy_is_bypassed_only_during_the_lease);
     RUN(report_that_finds_no_room_is_counted);
+    RUN(client_that_sends_too_early_causes_no_lost_report);
+    RUN(loans_leave_room_for_a_report);
     RUN(waiting_mount_is_served_without_a_report_when_lending_stops);
     RUN(mount_is_reported_if_mfsmaster_has_no_free_descriptor);
     RUN(declined_offer_pauses_the_output_for_a_limited_time);
