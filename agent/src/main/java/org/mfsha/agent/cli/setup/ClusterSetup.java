@@ -51,7 +51,7 @@ public final class ClusterSetup implements AutoCloseable {
                 JoinToken.of(config, local.node().settings(), local.node().key());
         for (Node peer : config.cluster().peers()) {
             others.add(new SshHost(
-                    peer.name(), sshHost(peer, specs), config.source().file(), token));
+                    peer.name(), sshHost(peer, specs), config.source().file(), token.forNode(peer)));
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.crypto.KeyException;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Config;
@@ -79,6 +80,28 @@ public record JoinToken(Map<String, String> settings, Map<SettingsFile, String> 
             extended.merge(key, node.toString(), (present, added) -> present + ", " + added);
         }
         return new JoinToken(extended, files, this.key);
+    }
+
+    /** Returns a copy for this node. A witness does not need MooseFS's files, which contain passwords. */
+    JoinToken forNode(Node node) {
+        return node.kind().hasReplica() ? this : new JoinToken(settings, Map.of(), key);
+    }
+
+    /**
+     * Returns a copy without MooseFS's passwords, with which a host can plan its setup. It has the same files, but of
+     * their content only the paths in mfsmaster.cfg.
+     */
+    JoinToken withoutPasswords() {
+        Map<SettingsFile, String> paths = new EnumMap<>(SettingsFile.class);
+        files.forEach((file, text) -> paths.put(file, file == SettingsFile.MASTER ? pathsIn(text) : ""));
+        return new JoinToken(settings, paths, key);
+    }
+
+    private static String pathsIn(String masterCfg) {
+        return MasterConfigFile.parse(masterCfg).values().entrySet().stream()
+                .filter(entry -> entry.getKey().matches(MasterConfigFile.DATA_PATH + "|.*_FILENAME"))
+                .map(entry -> entry.getKey() + " = " + entry.getValue() + "\n")
+                .collect(Collectors.joining());
     }
 
     /**

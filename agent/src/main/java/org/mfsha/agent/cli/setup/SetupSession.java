@@ -28,6 +28,12 @@ public final class SetupSession {
 
     /** Requests a stage for a node. The token is the text of a {@link JoinToken}. */
     record Request(SetupHost.Stage stage, String configFile, String node, String token) {
+        /** Leaves MooseFS's passwords out of a check, which precedes the operator's confirmation. */
+        static Request of(SetupHost.Stage stage, Path configFile, String node, JoinToken token) {
+            JoinToken needed = stage == SetupHost.Stage.CHECK ? token.withoutPasswords() : token;
+            return new Request(stage, configFile.toString(), node, needed.text());
+        }
+
         /** Omits the token, which is secret. */
         @Override
         public String toString() {
@@ -46,18 +52,26 @@ public final class SetupSession {
         try {
             for (Optional<String> line = next(in); line.isPresent(); line = next(in)) {
                 Request request = decode(Request.class, line.get());
-                if (setup.isEmpty()) { // The later stages make exactly the changes that the operator has seen.
-                    setup = Optional.of(HostSetup.ofJoiningNode(
-                            Path.of(request.configFile()),
-                            JoinToken.parse(request.token()),
-                            Optional.of(request.node()),
-                            Map.of()));
+                if (setup.isEmpty() || request.stage() == SetupHost.Stage.PREPARE) {
+                    setup = Optional.of(plan(request, setup));
                 }
                 send(out, new Reply(Optional.of(setup.get().execute(request.stage())), ""));
             }
         } catch (SetupException | ConfigException | KeyException | IOException e) {
             send(out, new Reply(Optional.empty(), Failures.message(e)));
         }
+    }
+
+    /** Plans the setup. After a check, it does so again with the content of the files, which the check has lacked. */
+    private static HostSetup plan(Request request, Optional<HostSetup> checked)
+            throws SetupException, ConfigException, KeyException, IOException, InterruptedException {
+        HostSetup setup = HostSetup.ofJoiningNode(
+                Path.of(request.configFile()), JoinToken.parse(request.token()), Optional.of(request.node()), Map.of());
+        if (checked.isPresent() && !checked.get().changes().equals(setup.changes())) {
+            throw new SetupException(
+                    "this host has changed since it was checked, and needs other changes than those that were shown");
+        }
+        return setup;
     }
 
     static void send(PrintWriter out, Record message) {

@@ -14,6 +14,7 @@ import org.mfsha.agent.cluster.status.ProgramVersion;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.Processes;
 
 /**
  * Sets up another host through a {@link SetupSession}. All stages share one ssh connection, so ssh asks only once for a
@@ -51,7 +52,7 @@ final class SshHost implements SetupHost, AutoCloseable {
         if (process.isEmpty()) {
             connect();
         }
-        var request = new SetupSession.Request(stage, configFile.toString(), name, token.text());
+        var request = SetupSession.Request.of(stage, configFile, name, token);
         SetupSession.Reply reply = SetupSession.decode(SetupSession.Reply.class, exchange(Optional.of(request)));
         return reply.outcome().orElseThrow(() -> new SetupException(reply.error()));
     }
@@ -61,7 +62,7 @@ final class SshHost implements SetupHost, AutoCloseable {
                 "ssh", "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", destination, "mfsha setup-session");
         try {
             process = Optional.of(
-                    ssh.redirectError(ProcessBuilder.Redirect.INHERIT).start());
+                    Processes.start(ssh.redirectError(ProcessBuilder.Redirect.INHERIT)));
         } catch (IOException e) {
             throw new SetupException("could not run ssh (" + e.getMessage() + "): install OpenSSH's client", e);
         }

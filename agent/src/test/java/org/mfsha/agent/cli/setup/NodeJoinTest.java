@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -105,6 +106,36 @@ final class NodeJoinTest {
                 .isEqualTo(token.files().get(SettingsFile.EXPORTS));
         assertThat(Files.getPosixFilePermissions(created.getLast())).doesNotContain(PosixFilePermission.OTHERS_READ);
         assertThat(own).hasContent("own");
+    }
+
+    @Test
+    void checkRequestHasNoPasswordButYieldsTheSameFilesToCopy() throws Exception {
+        Map<SettingsFile, String> files = new EnumMap<>(token.files());
+        files.merge(SettingsFile.MASTER, "AUTH_CODE = secret\n# AUTH_CODE = older secret\n", String::concat);
+        var full = new JoinToken(SETTINGS, files, token.key());
+        Map<String, String> settings = witnessSettings();
+        settings.putAll(Map.of(
+                "NODE_NAME", "m2", "MASTER_CFG", directory.resolve("master").toString()));
+
+        JoinToken sent = JoinToken.parse(SetupSession.Request.of(SetupHost.Stage.CHECK, directory, "m2", full)
+                .token());
+
+        assertThat(String.join("", sent.files().values())).doesNotContain("secret", "password=");
+        assertThat(NodeJoin.missingFiles(sent, settings).keySet())
+                .hasSize(3)
+                .containsExactlyElementsOf(NodeJoin.missingFiles(full, settings).keySet());
+        assertThat(JoinToken.parse(SetupSession.Request.of(SetupHost.Stage.PREPARE, directory, "m2", full)
+                        .token()))
+                .isEqualTo(full);
+    }
+
+    @Test
+    void tokenForWitnessHasNoMooseFsFiles() throws Exception {
+        Addresses addresses = Addresses.parse("10.77.0.13");
+
+        assertThat(token.forNode(new Node("w1", addresses, NodeKind.WITNESS)).files())
+                .isEmpty();
+        assertThat(token.forNode(new Node("m3", addresses, NodeKind.CANDIDATE))).isEqualTo(token);
     }
 
     @Test
