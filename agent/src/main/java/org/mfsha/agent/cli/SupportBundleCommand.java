@@ -20,6 +20,7 @@ import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.MasterFiles;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.linux.Processes;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 import picocli.CommandLine.Command;
@@ -134,10 +135,8 @@ final class SupportBundleCommand extends AgentCommand {
                 .orElse(List.of("journalctl", "--no-pager", "-o", "short-iso", "-n", "" + LOG_LINES, "-u", "mfsha*"));
         Path output = Files.createTempFile("mfsha-log", "");
         try {
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.toFile())
-                    .start();
+            Process process = Processes.start(
+                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()));
             if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IOException(command.getFirst() + " did not finish within " + TIMEOUT.toSeconds() + " s");

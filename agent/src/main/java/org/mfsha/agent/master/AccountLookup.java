@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Gatherers;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.master.ExportAccounts.Account;
+import org.mfsha.linux.Processes;
 
 /**
  * Looks up accounts on this host with getent(1), which, unlike a call of the C library, can be ended after a timeout.
@@ -99,7 +100,7 @@ public final class AccountLookup {
     /** Pipes the output through cut, because the member list of a group could fill the pipe. */
     private static List<Process> start(Account account) throws IOException {
         boolean isUser = account.kind() == ExportAccounts.Kind.USER;
-        return ProcessBuilder.startPipeline(List.of(
+        return Processes.startPipeline(List.of(
                 new ProcessBuilder("sh", "-c", GETENT, isUser ? "passwd" : "group")
                         .redirectError(ProcessBuilder.Redirect.DISCARD),
                 new ProcessBuilder("cut", "-d:", isUser ? "-f3-4" : "-f3")));

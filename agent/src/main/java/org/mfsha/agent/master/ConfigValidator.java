@@ -18,6 +18,7 @@ import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.FileDescriptor;
 import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.Processes;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
@@ -115,11 +116,10 @@ public final class ConfigValidator {
 
     private List<String> run(Path cfg, Path pipe) throws IOException, InterruptedException {
         Path log = directory.resolve("output");
-        Process process = MasterProgram.processBuilder(
+        Process process = Processes.start(MasterProgram.processBuilder(
                         killedWithThisProcess(program.toString(), "-f", "-c", cfg.toString(), "start"))
                 .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+                .redirectOutput(log.toFile()));
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         boolean complete = false;
         try {

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.storage.FileTrees;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.linux.ProcessState;
+import org.mfsha.linux.Processes;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -112,7 +113,7 @@ final class EmptyMaster implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile());
         interposer.addTo(builder.environment());
-        Process process = builder.start();
+        Process process = Processes.start(builder);
         OfflineRestore.raiseOomScore(process.pid());
         return new EmptyMaster(process, directory, timeout);
     }

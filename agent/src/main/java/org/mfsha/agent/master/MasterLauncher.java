@@ -28,6 +28,7 @@ import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.storage.Ownership;
+import org.mfsha.linux.Processes;
 import org.mfsha.linux.gate.Gate;
 import org.mfsha.linux.gate.PipeGate;
 import org.mfsha.linux.net.Interposer;
@@ -121,7 +122,7 @@ public final class MasterLauncher {
                 public Process startGuard(List<String> command, Interposer interposer) throws IOException {
                     ProcessBuilder builder = MasterProgram.processBuilder(command);
                     interposer.addTo(builder.environment());
-                    return builder.start();
+                    return Processes.start(builder);
                 }
 
                 @Override
@@ -423,10 +424,9 @@ public final class MasterLauncher {
                 new ArrayList<>(List.of(config.local().guardProgram().toString()));
         command.addAll(addressOptions());
         command.addAll(List.of("--", "/bin/true"));
-        Process guard = new ProcessBuilder(command)
+        Process guard = Processes.start(new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
+                .redirectError(ProcessBuilder.Redirect.DISCARD));
         if (!guard.waitFor(GUARD_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             guard.destroyForcibly();
             throw new IOException("could not remove the stale virtual IP within " + GUARD_TIMEOUT_SECONDS + " s");

@@ -10,6 +10,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.linux.Processes;
 
 /** Queries the version of the mfsmaster binary without starting a master. Thread-safe. */
 public final class MasterProgram {
@@ -59,7 +60,7 @@ public final class MasterProgram {
      * @throws IOException if the command fails or times out, which may be temporary
      */
     public static String version(Path program) throws IOException {
-        Process process = new ProcessBuilder(program.toString(), "-v").start();
+        Process process = Processes.start(new ProcessBuilder(program.toString(), "-v"));
         try {
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();

@@ -14,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.mfsha.agent.storage.Ownership;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.linux.Processes;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 import org.mfsha.moosefs.files.ReplicaDir;
@@ -118,10 +119,8 @@ public final class OfflineRestore {
             command.addAll(LOWEST_PRIORITY);
         }
         command.addAll(List.of(program.toString(), "-f", "-c", configuration.toString(), "restore"));
-        Process restore = MasterProgram.processBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        Process restore = Processes.start(
+                MasterProgram.processBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()));
         try {
             raiseOomScore(restore.pid());
             await(restore, timeout, shouldContinue, watch);

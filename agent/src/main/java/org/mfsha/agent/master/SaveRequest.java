@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.mfsha.linux.Processes;
 import org.mfsha.moosefs.wire.CheckpointDownload;
 import org.mfsha.moosefs.wire.Route;
 
@@ -92,7 +93,7 @@ public final class SaveRequest {
                 master.getAddress().getHostAddress(),
                 "-P",
                 Integer.toString(master.getPort()));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = Processes.start(new ProcessBuilder(command).redirectErrorStream(true));
         try {
             boolean exited = process.waitFor(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (exited && process.exitValue() == 0) {

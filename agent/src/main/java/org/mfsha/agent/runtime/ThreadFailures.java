@@ -8,13 +8,14 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.Processes;
 
 /**
  * Handles uncaught exceptions in the agent's threads.
  *
  * <p>The failure of an essential task, such as the health check, terminates the agent: the guard stops mfsmaster,
- * another node takes over, and systemd restarts the agent. Other failures are only reported; see {@link Workers}.
- * Thread-safe.
+ * another node takes over, and systemd restarts the agent. So does a {@link Processes.DescriptorsLostError} in any
+ * thread. Other failures are only reported; see {@link Workers}. Thread-safe.
  */
 final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     private static final Logger LOG = System.getLogger(ThreadFailures.class.getName());
@@ -31,7 +32,8 @@ final class ThreadFailures implements Thread.UncaughtExceptionHandler {
     public void uncaughtException(Thread thread, Throwable thrown) {
         boolean optional = thrown instanceof Workers.OptionalTaskFailure;
         Throwable failure = optional ? requireNonNull(thrown.getCause()) : thrown;
-        boolean fatal = !optional && !thread.isVirtual() && !shuttingDown;
+        boolean fatal = failure instanceof Processes.DescriptorsLostError
+                || (!optional && !thread.isVirtual() && !shuttingDown);
         try {
             problem = Optional.of(ProblemId.INTERNAL_ERROR.local(
                     "internal error in thread " + thread.getName() + " ("

@@ -18,6 +18,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.Processes;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.moosefs.takeover.ids.LostTail;
 
@@ -186,14 +187,13 @@ public final class Adoption {
     /** Stopping the unit waits until systemd has noticed the kill, which it records as a failure. */
     private static void clearFailure(String unit) throws InterruptedException {
         try {
-            Process systemctl = new ProcessBuilder(
+            Process systemctl = Processes.start(new ProcessBuilder(
                             "sh",
                             "-c",
                             "systemctl stop \"$0\"; ! systemctl is-failed \"$0\" || systemctl reset-failed \"$0\"",
                             unit)
                     .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD));
             if (!systemctl.waitFor(EXIT_TIMEOUT) || systemctl.exitValue() != 0) {
                 systemctl.destroyForcibly();
                 throw new IOException("systemctl did not succeed");

@@ -207,6 +207,14 @@ final class ArchitectureTest {
     }
 
     @Test
+    void onlyProcessesStartsPrograms() {
+        assertThat(accesses(access ->
+                                isTo(access, ProcessBuilder.class, "start.*") || isTo(access, Runtime.class, "exec"))
+                        .map(access -> access.getOriginOwner().getSimpleName()))
+                .containsOnly("Processes");
+    }
+
+    @Test
     void noClassUsesPredictableRandomNumbers() {
         noClasses()
                 .should()

@@ -2,12 +2,14 @@ package org.mfsha.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.Processes;
 
 final class ThreadFailuresTest {
     private final AtomicInteger exits = new AtomicInteger();
@@ -35,6 +37,17 @@ final class ThreadFailuresTest {
 
         assertThat(exits).hasValue(0);
         assertThat(failures.problem().orElseThrow().message()).contains("health-check", "IllegalStateException");
+    }
+
+    @Test
+    void lostDescriptorsExitAgentFromAnyThreadAndDuringShutdown() {
+        failures.shuttingDown();
+
+        failures.uncaughtException(
+                Thread.ofVirtual().unstarted(() -> {}),
+                new Processes.DescriptorsLostError(new IOException("expected by the test")));
+
+        assertThat(exits).hasValue(1);
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.mfsha.linux.Errno;
 import org.mfsha.linux.LinuxException;
+import org.mfsha.linux.Processes;
 
 /** Configures nftables through the nft(8) program or netlink. Each call is one kernel transaction. */
 final class Nft {
@@ -95,7 +96,7 @@ final class Nft {
         command.addAll(List.of(arguments));
         Process process;
         try {
-            process = new ProcessBuilder(command).redirectErrorStream(true).start();
+            process = Processes.start(new ProcessBuilder(command).redirectErrorStream(true));
         } catch (OutOfMemoryError e) {
             throw new IOException("could not start a thread to wait for nft: " + e.getMessage(), e);
         }

@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.linux.Processes;
 
 /**
  * Collects the facts for {@link BootMountCheck}. It never accesses a mount, because that would hang while there is no
@@ -126,10 +127,8 @@ final class HostMounts {
     private static String showDependencies(String directory) throws IOException, InterruptedException {
         List<String> command =
                 List.of("/bin/systemctl", "show", "--property=Before,RequiredBy,BoundBy,RequisiteOf", "--", directory);
-        Process process = new ProcessBuilder(command)
-                .directory(new File("/"))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
+        Process process = Processes.start(
+                new ProcessBuilder(command).directory(new File("/")).redirectError(ProcessBuilder.Redirect.DISCARD));
         try {
             if (!process.waitFor(TIMEOUT) || process.exitValue() != 0) {
                 throw new IOException("`" + String.join(" ", command) + "` has failed or does not respond");

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.ProcessGroup;
+import org.mfsha.linux.Processes;
 
 /**
  * Runs one hook as an ordinary process. The hook does not inherit the agent's environment, open files (the JDK closes
@@ -101,7 +102,7 @@ final class HookRun {
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(variables);
-        return builder.start();
+        return Processes.start(builder);
     }
 
     private static boolean await(Process process, Duration timeout, CompletableFuture<Void> cancelled)

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.linux.Processes;
 
 /**
  * A temporary directory with numbered files. A child process removes it when its standard input is closed. That also
@@ -71,9 +72,7 @@ public final class ProbeDirectory implements Closeable {
     private static Process start(List<String> command, Path lastArgument) throws IOException {
         var builder = new ProcessBuilder(new ArrayList<>(command));
         builder.command().add(lastArgument.toString());
-        return builder.directory(new File("/"))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        return Processes.start(builder.directory(new File("/")).redirectError(ProcessBuilder.Redirect.INHERIT));
     }
 
     /**

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.mfsha.linux.Processes;
 
 /** Runs the programs with which the setup changes this host, and with which {@code mfsha leave} undoes that. */
 final class Programs {
@@ -56,7 +57,7 @@ final class Programs {
     }
 
     private static Process finish(String... command) throws IOException, InterruptedException {
-        Process process = builder(command).start();
+        Process process = Processes.start(builder(command));
         if (!process.waitFor(TIMEOUT)) {
             process.destroyForcibly();
             throw new IOException(

@@ -16,6 +16,7 @@ import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.linux.Processes;
 import org.mfsha.linux.net.ArpSocket;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.MacAddress;
@@ -55,9 +56,7 @@ final class RealLeavingHost implements LeavingHost {
     /** Unlike {@link Programs#run}, this shows mfsmaster's messages at once, and waits while it loads the metadata. */
     @Override
     public String run(String... command) throws IOException, InterruptedException {
-        Process process = Programs.builder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process process = Processes.start(Programs.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT));
         if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw new IOException(

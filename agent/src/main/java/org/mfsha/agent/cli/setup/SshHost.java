@@ -61,8 +61,7 @@ final class SshHost implements SetupHost, AutoCloseable {
         var ssh = new ProcessBuilder(
                 "ssh", "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", destination, "mfsha setup-session");
         try {
-            process = Optional.of(
-                    Processes.start(ssh.redirectError(ProcessBuilder.Redirect.INHERIT)));
+            process = Optional.of(Processes.start(ssh.redirectError(ProcessBuilder.Redirect.INHERIT)));
         } catch (IOException e) {
             throw new SetupException("could not run ssh (" + e.getMessage() + "): install OpenSSH's client", e);
         }
