@@ -43,7 +43,12 @@ public final class RawMount {
 
     /** Creates a new session. */
     public RawMount(InterposedMaster master) throws IOException {
-        socket = master.connectFrom(ADDRESS);
+        this(master, ADDRESS);
+    }
+
+    /** Creates a new session on another host. */
+    public RawMount(InterposedMaster master, Inet4Address address) throws IOException {
+        socket = master.connectFrom(address);
         in = new DataInputStream(socket.getInputStream());
         byte[] path = encode(2, (byte) '/', (byte) 0);
         session = call(message(REGISTER, MAGIC, (byte) 2, master.version().toWire(), path, path))

@@ -1,16 +1,14 @@
 package org.mfsha.moosefs.recovery;
 
-import static java.util.Objects.requireNonNull;
-
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
@@ -47,9 +45,31 @@ final class BufferedWrites {
     private static final long WRITE_TIMEOUT =
             Duration.ofSeconds(InheritedState.MAX_WRITE_SECONDS).toNanos();
 
+    /** Bounds memory use. A file with a further write counts as {@linkplain #hasTimedOut timed out}. */
+    private static final int MAX_WRITES = 65_536;
+
+    /** Leaves room for the other sessions. A mount has 250 write workers (writedata.c, MAX_WORKERS). */
+    private static final int MAX_WRITES_OF_SESSION = MAX_WRITES / 4;
+
+    /** With so many files in {@link #timedOut}, all files count as timed out. */
+    private static final int MAX_TIMED_OUT = 16_384;
+
+    private record Key(long inode, long session, long index) {
+        static final Comparator<Key> ORDER = Comparator.comparingLong(Key::inode)
+                .thenComparingLong(Key::session)
+                .thenComparingLong(Key::index);
+
+        Key(long session, Slot slot) {
+            this(slot.inode(), session, slot.index());
+        }
+
+        /** Returns the lowest key of a file and a session. */
+        static Key first(long inode, long session) {
+            return new Key(inode, session, Long.MIN_VALUE);
+        }
+    }
+
     private static final class Write {
-        final long session;
-        final long index;
         final int followUps;
         /** How long the writes before this one held their locks. */
         final long earlierNanos;
@@ -69,19 +89,17 @@ final class BufferedWrites {
         long since;
         long expiresAt;
 
-        Write(long session, long index, int followUps, long earlierNanos) {
-            this.session = session;
-            this.index = index;
+        Write(int followUps, long earlierNanos) {
             this.followUps = followUps;
             this.earlierNanos = earlierNanos;
         }
     }
 
-    private final Map<Long, List<Write>> byInode = new HashMap<>();
+    private final NavigableMap<Key, Write> writes = new TreeMap<>(Key.ORDER);
     private final Set<Long> timedOut = new HashSet<>();
 
-    /** The sessions that have had a tracked write since the last call of {@link #expire}. */
-    private final Set<Long> writers = new HashSet<>();
+    /** By session, the number of writes that have been tracked since the last call of {@link #expire}. */
+    private final Map<Long, Integer> writers = new HashMap<>();
 
     /** For each inode, the time by which a client has certainly retried a write that failed before the takeover. */
     private final Map<Long, Long> asleepUntil = new HashMap<>();
@@ -105,25 +123,28 @@ final class BufferedWrites {
 
     /** @param resent whether the request may be the first for data from before the takeover */
     void requested(long session, Slot slot, boolean resent, long now) {
+        var key = new Key(session, slot);
+        if (resent) {
+            track(key, new Write(0, 0), now);
+            return;
+        }
         // A retry continues the refused write to the same chunk. Otherwise, retries for several chunks of one file
         // would count as follow-ups of each other, and would use up MAX_FOLLOW_UPS.
         Optional<Write> previous = find(session, slot)
                 .filter(write -> write.refused)
-                .or(() -> byInode.getOrDefault(slot.inode(), List.of()).stream()
-                        .filter(write -> write.session == session)
-                        .max(Comparator.comparingInt(write -> write.followUps)));
-        if (resent) {
-            track(slot, new Write(session, slot.index(), 0, 0), now);
-        } else if (previous.isPresent()) {
+                .or(() ->
+                        writes
+                                .subMap(Key.first(slot.inode(), session), Key.first(slot.inode(), session + 1))
+                                .values()
+                                .stream()
+                                .max(Comparator.comparingInt(write -> write.followUps)));
+        if (previous.isPresent()) {
             Write last = previous.get();
             long earlierNanos = last.earlierNanos + last.lockedNanos;
             if (last.followUps < MAX_FOLLOW_UPS && earlierNanos < WRITE_TIMEOUT) {
-                track(
-                        slot,
-                        new Write(session, slot.index(), last.followUps + (last.refused ? 0 : 1), earlierNanos),
-                        now);
+                track(key, new Write(last.followUps + (last.refused ? 0 : 1), earlierNanos), now);
             } else {
-                find(session, slot).ifPresent(requireNonNull(byInode.get(slot.inode()))::remove);
+                writes.remove(key);
             }
         }
     }
@@ -179,35 +200,41 @@ final class BufferedWrites {
         }
     }
 
-    /** Returns whether a write to the file was neither ended nor retried in time. */
+    /** Returns whether a write to the file was neither ended nor retried in time, or could not be tracked. */
     boolean hasTimedOut(long inode) {
-        return timedOut.contains(inode);
+        return timedOut.contains(inode) || timedOut.size() >= MAX_TIMED_OUT;
+    }
+
+    private void timeOut(long inode) {
+        if (timedOut.size() < MAX_TIMED_OUT) {
+            timedOut.add(inode);
+        }
     }
 
     void suspended(Suspension suspension) {
         asleepUntil.replaceAll((_, until) -> suspension.extend(until, RETRY_WINDOW));
-        byInode.values().stream()
-                .flatMap(List::stream)
-                .forEach(write -> write.expiresAt = suspension.extend(write.expiresAt, RETRY_WINDOW));
+        writes.values().forEach(write -> write.expiresAt = suspension.extend(write.expiresAt, RETRY_WINDOW));
     }
 
     void expire(long now) {
         asleepUntil.values().removeIf(until -> now - until >= 0);
-        byInode.forEach((inode, writes) -> {
-            if (writes.stream().anyMatch(write -> !write.requested && !write.ended && now - write.expiresAt >= 0)) {
-                timedOut.add(inode);
-            }
-        });
         writers.clear();
-        byInode.values().removeIf(writes -> {
-            writes.removeIf(write -> !write.requested && now - write.expiresAt >= 0);
-            writes.forEach(write -> writers.add(write.session));
-            return writes.isEmpty();
-        });
+        for (var entries = writes.entrySet().iterator(); entries.hasNext(); ) {
+            Map.Entry<Key, Write> entry = entries.next();
+            Write write = entry.getValue();
+            if (write.requested || now - write.expiresAt < 0) {
+                writers.merge(entry.getKey().session, 1, Integer::sum);
+                continue;
+            }
+            if (!write.ended) {
+                timeOut(entry.getKey().inode);
+            }
+            entries.remove();
+        }
     }
 
     boolean affects(long inode) {
-        return byInode.containsKey(inode) || awaitsRetry(inode);
+        return !writes.subMap(Key.first(inode, 0), Key.first(inode + 1, 0)).isEmpty() || awaitsRetry(inode);
     }
 
     boolean hasWrite(long session, Slot slot) {
@@ -215,37 +242,37 @@ final class BufferedWrites {
     }
 
     boolean hasWritesOf(long session) {
-        return writers.contains(session);
+        return writers.containsKey(session);
     }
 
     Stream<String> describe() {
-        Stream<String> writes = byInode.entrySet().stream()
-                .flatMap(file -> file.getValue().stream()
-                        .map(write -> "session " + write.session + " to end its write to inode " + file.getKey()));
+        Stream<String> ends = writes.keySet().stream()
+                .map(key -> "session " + key.session + " to end its write to inode " + key.inode);
         return Stream.concat(
-                writes, asleepUntil.keySet().stream().map(inode -> "a possible retry of a write to inode " + inode));
+                ends, asleepUntil.keySet().stream().map(inode -> "a possible retry of a write to inode " + inode));
     }
 
     boolean isEmpty() {
-        return byInode.isEmpty() && asleepUntil.isEmpty();
+        return writes.isEmpty() && asleepUntil.isEmpty();
     }
 
-    private void track(Slot slot, Write write, long now) {
-        List<Write> writes = byInode.computeIfAbsent(slot.inode(), _ -> new ArrayList<>());
-        find(write.session, slot).ifPresent(previous -> {
-            writes.remove(previous);
+    private void track(Key key, Write write, long now) {
+        Write previous = writes.get(key);
+        if (previous != null) {
             // The client's pause before this retry shows how long it sleeps by now. That includes the effect of
             // failures before the takeover, which the proxy has not seen.
             long pause = previous.refused ? now - previous.answeredAt : 0;
             write.backoff = Math.max(pause, previous.backoff + MooseConstants.RETRY_STEP.toNanos());
-        });
-        writes.add(write);
-        writers.add(write.session);
+        } else if (writes.size() < MAX_WRITES && writers.getOrDefault(key.session, 0) < MAX_WRITES_OF_SESSION) {
+            writers.merge(key.session, 1, Integer::sum);
+        } else {
+            timeOut(key.inode);
+            return;
+        }
+        writes.put(key, write);
     }
 
     private Optional<Write> find(long session, Slot slot) {
-        return byInode.getOrDefault(slot.inode(), List.of()).stream()
-                .filter(write -> write.session == session && write.index == slot.index())
-                .findAny();
+        return Optional.ofNullable(writes.get(new Key(session, slot)));
     }
 }

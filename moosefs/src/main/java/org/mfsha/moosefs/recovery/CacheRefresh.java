@@ -95,6 +95,10 @@ final class CacheRefresh {
     private boolean coversAllFiles;
     private boolean hasInvalidations;
     private int sentSinceTick;
+
+    /** The most elements that {@link #chunks} and the tables have had. Their arrays never shrink. */
+    private int peakEntries;
+
     private long queueEndsAt;
     private long readsEndAt;
 
@@ -110,6 +114,7 @@ final class CacheRefresh {
     /** Starts to invalidate these chunks. Call this at most once. */
     void invalidate(List<Slot> changed, long now) {
         chunks = new ArrayDeque<>(changed);
+        peakEntries = Math.max(peakEntries, changed.size());
         hasInvalidations |= !changed.isEmpty();
         sendInvalidations(now);
     }
@@ -255,7 +260,8 @@ final class CacheRefresh {
     }
 
     int retainedBytes() {
-        int entries = preferred.size() + urgent.size() + remainders.size() + unapplied.size();
-        return chunks.size() * Integer.BYTES + entries * BYTES_PER_TABLE_ENTRY;
+        int entries = preferred.size() + urgent.size() + queries.size() + remainders.size() + unapplied.size();
+        peakEntries = Math.max(peakEntries, entries);
+        return peakEntries * Client.BYTES_PER_TABLE_SLOT + entries * BYTES_PER_TABLE_ENTRY;
     }
 }

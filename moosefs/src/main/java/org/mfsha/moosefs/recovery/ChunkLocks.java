@@ -2,7 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -34,7 +34,7 @@ final class ChunkLocks {
 
     /**
      * The master may process requests of different connections in any order, so a request in flight excludes others
-     * too.
+     * too. Each set therefore has either only reads, or one other request.
      */
     private final Map<Slot, Set<Request>> inFlight = new HashMap<>();
 
@@ -48,6 +48,7 @@ final class ChunkLocks {
             return false;
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()
+                .limit(1)
                 .allMatch(other -> other.type == Messages.READ_CHUNK && request.type == Messages.READ_CHUNK);
     }
 
@@ -63,7 +64,7 @@ final class ChunkLocks {
     }
 
     void forwarded(Request request, Slot slot) {
-        inFlight.computeIfAbsent(slot, _ -> new HashSet<>()).add(request);
+        inFlight.computeIfAbsent(slot, _ -> new LinkedHashSet<>()).add(request);
     }
 
     void answered(Request request, Slot slot) {

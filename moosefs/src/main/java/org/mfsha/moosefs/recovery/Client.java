@@ -4,10 +4,13 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
@@ -15,9 +18,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
 /** The protocol state of one lent connection: its session, and the replies that the proxy expects on it. */
 public final class Client {
     /**
-     * Upper bound for the memory of unanswered requests. Each thread of a mount has at most one, of about 100 bytes.
+     * Upper bound for the memory of unanswered requests. It is enough for 9,000 threads of a mount, each of which has
+     * at most one request.
      */
-    static final int MAX_REQUEST_BYTES = 2 << 20;
+    static final int MAX_REQUEST_BYTES = 6 << 20;
 
     /**
      * The message id of the proxy's unlocks. All ids of the proxy's own requests are negative. Clients count theirs up
@@ -25,11 +29,22 @@ public final class Client {
      */
     static final int UNLOCK_ID = -1;
 
-    private static final int REQUEST_OVERHEAD_BYTES = 200;
+    /** What a hash table keeps for each entry that it has once had. */
+    static final int BYTES_PER_TABLE_SLOT = 12;
+
+    /** A hash table holds so many entries before it first grows. */
+    private static final int INITIAL_TABLE_ENTRIES = 12;
+
+    /** A request with its entries in all tables of the policy. A delayed or repeated read has the most. */
+    private static final int REQUEST_OVERHEAD_BYTES = 600;
+
     private static final int REGISTER_CODE_OFFSET = 64;
     private static final int CLOSE_SESSION = 6;
 
-    /** Receives the policy's output for one connection. The methods must not block or call back into the policy. */
+    /**
+     * Receives the policy's output for one connection. The methods must not block, and only {@link #offer} may call
+     * back into the policy.
+     */
     public interface Endpoint {
         /** Queues a message for mfsmaster. */
         void toMaster(Packet packet);
@@ -42,6 +57,22 @@ public final class Client {
          * behind those that are queued, and gives the socket back to mfsmaster.
          */
         void handOver();
+
+        /**
+         * Signals that the policy has failed while it worked for this connection in a tick, or in a call for another
+         * connection. The caller must close the connection after that call. By default, the whole call fails.
+         */
+        default void fail(RuntimeException failure) {
+            throw failure;
+        }
+
+        /**
+         * Offers work that produces output for the client. The caller runs it with the current time, now or in the
+         * connection's next turn. It may drop the work, because each tick offers it again. By default, it runs now.
+         */
+        default void offer(LongConsumer work, long now) {
+            work.accept(now);
+        }
     }
 
     final Endpoint endpoint;
@@ -59,13 +90,18 @@ public final class Client {
     /** Whether the mount may still resend requests, or has yet to apply its invalidations. */
     boolean recovering;
 
+    /** Whether the connection was still {@link #recovering} at the start of the handover, or was lent after it. */
+    boolean isLate;
+
     /** The time at which the connection was lent, or at which it stopped {@link #recovering}. */
     long stageStartedAt;
 
     private final ClientSession session;
     private final boolean readOnly;
     private final Map<Integer, Request> requests = new HashMap<>();
+    private final Set<Request> delayedAppends = new HashSet<>();
     private int requestBytes;
+    private int peakEntries;
     private long ownRequestsInFlight;
 
     Client(Endpoint endpoint, ClientSession session, boolean readOnly, long now) {
@@ -78,7 +114,8 @@ public final class Client {
 
     /** Returns the approximate memory held for this connection, in bytes. */
     public int retainedBytes() {
-        return requestBytes + refresh.retainedBytes();
+        int addedSlots = Math.max(0, peakEntries - INITIAL_TABLE_ENTRIES);
+        return requestBytes + addedSlots * BYTES_PER_TABLE_SLOT + refresh.retainedBytes();
     }
 
     /** Returns the session of the previous master that this connection continues, or empty for a new session. */
@@ -141,10 +178,22 @@ public final class Client {
     }
 
     /** Returns the number of append reservations that wait in the proxy. Each occupies a thread of the mount. */
-    long delayedAppends() {
-        return requests.values().stream()
-                .filter(request -> request.reservesAppend() && !request.isInFlight())
-                .count();
+    int delayedAppends() {
+        return delayedAppends.size();
+    }
+
+    /** Records that a request has left the proxy. An append never returns to it. */
+    void forwarded(Request request) {
+        delayedAppends.remove(request);
+    }
+
+    /** Runs work for this connection, so that a defect in it affects no other; see {@link Endpoint#fail}. */
+    void isolate(Runnable work) {
+        try {
+            work.run();
+        } catch (RuntimeException e) {
+            endpoint.fail(e);
+        }
     }
 
     Stream<String> describeInFlight(long now) {
@@ -156,17 +205,22 @@ public final class Client {
     }
 
     void add(Request request) throws ProtocolException {
-        requests.put(request.id, request);
-        requestBytes += size(request);
-        if (requestBytes > MAX_REQUEST_BYTES) {
+        if (requestBytes + size(request) > MAX_REQUEST_BYTES) {
             throw new ProtocolException(
                     requests.size() + " unanswered requests exceed the limit of " + MAX_REQUEST_BYTES + " bytes");
         }
+        requests.put(request.id, request);
+        requestBytes += size(request);
+        if (request.reservesAppend()) {
+            delayedAppends.add(request);
+        }
+        peakEntries = Math.max(peakEntries, requests.size() + delayedAppends.size());
     }
 
     void remove(Request request) {
         if (requests.remove(request.id, request)) {
             requestBytes -= size(request);
+            delayedAppends.remove(request);
         }
     }
 

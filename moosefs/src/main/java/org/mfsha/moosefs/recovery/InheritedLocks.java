@@ -110,7 +110,11 @@ final class InheritedLocks {
     /** The chunks for which the proxy has stopped waiting, although their owners may still be writing. */
     private final Set<Long> timedOut = new HashSet<>();
 
+    /** The sessions of the previous master that have unmounted. A client can repeat that request at no cost. */
+    private final Set<Long> unmounted = new HashSet<>();
+
     private long stallPossibleUntil;
+    private boolean allShared;
 
     /** @param changelogComplete whether the changelog contains every entry that the previous master acknowledged */
     InheritedLocks(InheritedState inherited, boolean changelogComplete, long now) {
@@ -213,7 +217,8 @@ final class InheritedLocks {
      * It also lets the resent writes take their locks over first. Afterwards they could not, and would wait for 81 s.
      */
     boolean admitsSnapshot(Sessions sessions, long now) {
-        boolean writesWait = now - startedAt < SNAPSHOT_TIMEOUT
+        boolean writesWait = !allShared
+                && now - startedAt < SNAPSHOT_TIMEOUT
                 && bySlot.values().stream()
                         .filter(lock -> lock.state == State.HELD && canBeFenced(lock))
                         .anyMatch(lock -> lock.blocksWriter || !sessions.haveHadTimeToReconnect(now));
@@ -222,7 +227,10 @@ final class InheritedLocks {
 
     /** Marks every locked chunk as possibly shared, because it is unknown which files the snapshot contains. */
     void snapshotForwarded() {
-        byChunk.values().forEach(lock -> lock.shared = true);
+        if (!allShared) {
+            allShared = true;
+            byChunk.values().forEach(lock -> lock.shared = true);
+        }
     }
 
     /** Records that a request to unlock the chunk has arrived, or that it has failed. */
@@ -263,6 +271,9 @@ final class InheritedLocks {
 
     /** Rules out a session that has unmounted. */
     void unmounted(long session) {
+        if (!inherited.sessions().contains(session) || !unmounted.add(session)) {
+            return;
+        }
         inherited
                 .cachedBy(session, byInode.keySet())
                 .flatMap(inode -> byInode.getOrDefault(inode, List.of()).stream())

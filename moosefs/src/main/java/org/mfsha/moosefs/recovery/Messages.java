@@ -218,11 +218,11 @@ final class Messages {
     }
 
     /**
-     * Returns the inode and chunk index in a WRITE_CHUNK_END. Clients before 3.0.74 send no index, so the negated chunk
-     * id takes its place.
+     * Returns the inode and chunk index in a WRITE_CHUNK_END. Clients before 3.0.74 send no index. The chunk id with
+     * the sign bit set then takes its place, so that a negative index means exactly that the request has none.
      */
     static Slot endedSlot(Packet end) {
-        return new Slot(inode(end), end.payload().length >= 29 ? u32(end, 16) : -endedChunk(end));
+        return new Slot(inode(end), end.payload().length >= 29 ? u32(end, 16) : endedChunk(end) | Long.MIN_VALUE);
     }
 
     /** What a WRITE_CHUNK_END shows about the client's buffered data at the end of the file. */

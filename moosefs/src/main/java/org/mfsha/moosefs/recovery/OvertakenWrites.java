@@ -1,9 +1,12 @@
 package org.mfsha.moosefs.recovery;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -54,7 +57,8 @@ final class OvertakenWrites {
      * For each mount and file whose WRITE_CHUNK_END was failed, the time until which the mount may still retry the
      * write. That retry must fail too.
      */
-    private final Map<Writer, Long> retries = new HashMap<>();
+    private final NavigableMap<Writer, Long> retries =
+            new TreeMap<>(Comparator.comparingLong(Writer::session).thenComparingLong(Writer::inode));
 
     /** By session, the files whose appends the proxy has not relayed: after its handover, or before its takeover. */
     private final Map<Long, Set<Long>> overtakenFiles = new HashMap<>();
@@ -122,10 +126,12 @@ final class OvertakenWrites {
     /** Returns the files in which the session's older writes must fail. */
     Set<Long> filesOf(long session) {
         Set<Long> inodes = new HashSet<>(overtakenFiles.getOrDefault(session, Set.of()));
-        inherited
-                .cachedBy(session, files.keySet())
-                .filter(inode -> isLate(session, inode))
-                .forEach(inodes::add);
+        if (inherited.sessions().contains(session)) { // A read-only session has no writes.
+            inherited
+                    .cachedBy(session, files.keySet())
+                    .filter(inode -> isLate(session, inode))
+                    .forEach(inodes::add);
+        }
         return inodes;
     }
 
@@ -192,7 +198,8 @@ final class OvertakenWrites {
 
     /** Returns whether the session may still retry a write that has to fail. */
     boolean awaitsRetryOf(long session) {
-        return !retries.isEmpty() && retries.keySet().stream().anyMatch(writer -> writer.session == session);
+        return !retries.subMap(new Writer(session, 0), new Writer(session + 1, 0))
+                .isEmpty();
     }
 
     void suspended(Suspension suspension) {

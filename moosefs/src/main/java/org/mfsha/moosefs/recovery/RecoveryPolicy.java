@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +30,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
  *
  * <p>Clients are not trusted. A read-only session never delays a write, and no session can prolong the recovery beyond
  * {@link #TIMEOUT} and {@link #HANDOVER_TIMEOUT}.
+ *
+ * <p>If a call for one connection throws an unexpected exception, or {@link Client.Endpoint#fail} is called, the caller
+ * {@linkplain #close closes} that connection and continues. A request is registered with its connection before it can
+ * exclude any other, so that this releases all that it holds. Everything else that it has left expires by itself.
  *
  * <p>The caller reports every message, and calls {@link #tick} after each {@link #tickInterval}. When
  * {@link #isRecovered} becomes true, it calls {@link #startHandover}. From then on, the policy keeps only the
@@ -143,18 +148,28 @@ public final class RecoveryPolicy {
         }
     }
 
-    /** Returns what the next leader must know about the mounts that are still absent. */
+    /**
+     * Returns what the next leader must know about the mounts that are still absent. The list ends before the mount
+     * whose overtaken files would exceed {@link AbsentMounts#MAX_BYTES}.
+     */
     public AbsentMounts absentMounts(long now) {
-        List<AbsentMounts.Mount> mounts = late.overdue(now)
-                .map(session -> new AbsentMounts.Mount(
-                        session,
-                        Duration.ofNanos(sessions.backoff(session, now)),
-                        resent.recordedOf(session),
-                        resent.unrecordedOf(session),
-                        late.hasUnknownReservations(session, now),
-                        Stream.concat(scheduler.overtaken.filesOf(session).stream(), undone.filesOf(session))
-                                .collect(Collectors.toSet())))
-                .toList();
+        List<AbsentMounts.Mount> mounts = new ArrayList<>();
+        int room = AbsentMounts.MAX_BYTES / Long.BYTES;
+        for (long session : late.overdue(now).toList()) {
+            Set<Long> files = Stream.concat(scheduler.overtaken.filesOf(session).stream(), undone.filesOf(session))
+                    .collect(Collectors.toSet());
+            room -= files.size();
+            if (room < 0) {
+                break;
+            }
+            mounts.add(new AbsentMounts.Mount(
+                    session,
+                    Duration.ofNanos(sessions.backoff(session, now)),
+                    resent.recordedOf(session),
+                    resent.unrecordedOf(session),
+                    late.hasUnknownReservations(session, now),
+                    files));
+        }
         return new AbsentMounts(mounts);
     }
 
@@ -226,6 +241,7 @@ public final class RecoveryPolicy {
             endpoint.handOver();
             return client;
         }
+        client.isLate = handingOver;
         clients.add(client);
         registeredTotal++;
         connectionsBySession.merge(session, 1, Integer::sum);
@@ -235,7 +251,7 @@ public final class RecoveryPolicy {
         }
         // A mount whose address or exports have changed registers anew and keeps its session (mastercomm.c).
         if (accepted.isReconnection() || isAwaited(session) || late.contains(session)) {
-            resume(client, now);
+            client.isolate(() -> resume(client, now));
         }
         return client;
     }
@@ -274,7 +290,7 @@ public final class RecoveryPolicy {
      */
     public void close(Client client, long now) {
         long session = client.session();
-        resent.closed(client);
+        client.isolate(() -> resent.closed(client));
         if (connectionsBySession.getOrDefault(session, 0) == 1
                 && sessions.isConnected(session)
                 && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))) {
@@ -286,7 +302,7 @@ public final class RecoveryPolicy {
     private void remove(Client client, long now) {
         clients.remove(client);
         connectionsBySession.computeIfPresent(client.session(), (_, count) -> count > 1 ? count - 1 : null);
-        client.requests().forEach(request -> forget(request, now));
+        client.requests().forEach(request -> client.isolate(() -> forget(request, now)));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
     }
 
@@ -383,7 +399,7 @@ public final class RecoveryPolicy {
         locks.expire(now);
         bufferedWrites.expire(now);
         scheduler.overtaken.expire(now);
-        clients.forEach(client -> advanceRecovery(client, now));
+        clients.forEach(client -> client.isolate(() -> advanceRecovery(client, now)));
         scheduler.forwardDelayed(now);
         scheduler.snapshotReads.repeat(now);
         dueUnlocks.clear();
@@ -391,7 +407,12 @@ public final class RecoveryPolicy {
         clients.forEach(this::unlockNext);
         if (handingOver) {
             late.expire(now);
-            clients.stream().filter(client -> mayLeave(client, now)).toList().forEach(client -> handOver(client, now));
+            List.copyOf(clients)
+                    .forEach(client -> client.isolate(() -> {
+                        if (mayLeave(client, now)) {
+                            handOver(client, now);
+                        }
+                    }));
         }
     }
 
@@ -402,7 +423,8 @@ public final class RecoveryPolicy {
     private void advanceRecovery(Client client, long now) {
         long session = client.session();
         if (!client.refresh.isFinished()) {
-            client.refresh.tick(client.requests(), now);
+            // The invalidations of all connections together would not fit into the memory or the time of one tick.
+            client.endpoint.offer(time -> client.refresh.tick(client.requests(), time), now);
         }
         if (client.recovering
                 && client.refresh.isFinished()
@@ -539,14 +561,18 @@ public final class RecoveryPolicy {
     public void startHandover(long now) {
         handingOver = true;
         handoverStartedAt = now;
+        clients.forEach(client -> client.isLate = client.recovering);
         scheduler.othersAreDirect();
         restored.othersAreDirect();
         resent.othersAreDirect();
     }
 
-    /** Returns whether the handover has started, and only mounts that are still being recovered are left. */
+    /**
+     * Returns whether the handover has started, and only mounts that had not been recovered by then are left. They do
+     * not count later either, or a client could prolong the handover with one connection after another.
+     */
     public boolean isHandedOver() {
-        return handingOver && clients.stream().allMatch(client -> client.recovering);
+        return handingOver && clients.stream().allMatch(client -> client.isLate);
     }
 
     private boolean mayLeave(Client client, long now) {

@@ -27,6 +27,10 @@ final class Request {
     final boolean catchingUp;
 
     final Attempts attempts;
+
+    /** The id with which {@link SnapshotReads} has last sent this read; 0 if it has not. */
+    int ownId;
+
     private boolean inFlight;
     private long forwardedAt;
 
@@ -49,6 +53,7 @@ final class Request {
     void forwarded(long now) {
         inFlight = true;
         forwardedAt = now;
+        client.forwarded(this);
     }
 
     /**

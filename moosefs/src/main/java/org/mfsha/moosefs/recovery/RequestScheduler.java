@@ -8,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -39,6 +38,12 @@ final class RequestScheduler {
      */
     static final int MAX_WAITING_APPENDS = 7;
 
+    /** Bounds the work for one reply. Further requests that wait for its chunk are left to the next tick. */
+    private static final int MAX_WOKEN = 32;
+
+    /** Bounds the memory of {@link #blocked} while no tick runs. */
+    private static final int MAX_BLOCKED_FILES = 16_384;
+
     /** The conditions of a session for which requests for its open files may have to wait. */
     private enum Opener {
         DISCONNECTED,
@@ -64,7 +69,7 @@ final class RequestScheduler {
     private final ChunkRepair chunkRepair;
     private final Set<Request> delayed = new LinkedHashSet<>();
 
-    /** The delayed requests by chunk. Until the next tick, it may include some that are no longer delayed. */
+    /** The delayed requests by chunk. */
     private final Map<Slot, Set<Request>> contended = new HashMap<>();
 
     /** The files that {@link #hasOpener} need not search again before the next tick. */
@@ -74,6 +79,10 @@ final class RequestScheduler {
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
     private boolean othersAreDirect;
+
+    /** Whether a snapshot has had to wait since the last tick. The search for the cause visits all inherited locks. */
+    private boolean snapshotsWait;
+
     private OptionalLong pacingTurn = OptionalLong.empty();
     private Set<Long> carriedOver = Set.of();
 
@@ -129,7 +138,15 @@ final class RequestScheduler {
     }
 
     void remove(Request request) {
-        delayed.remove(request);
+        dequeue(request);
+        snapshotReads.remove(request);
+    }
+
+    private void dequeue(Request request) {
+        if (delayed.remove(request) && request.slot.isPresent()) {
+            contended.computeIfPresent(
+                    request.slot.get(), (_, waiting) -> waiting.remove(request) && waiting.isEmpty() ? null : waiting);
+        }
     }
 
     /** Applies the latest registration progress. A newly connected chunkserver resets the backoff of all requests. */
@@ -192,7 +209,7 @@ final class RequestScheduler {
                         ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
             case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delaysLookup(request, now);
-            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> inheritedLocks.admitsSnapshot(sessions, now);
+            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> admitsSnapshot(now);
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown() && !resent.delaysStatfs(request, now);
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
@@ -202,6 +219,11 @@ final class RequestScheduler {
         };
         return ready
                 && request.slot.map(slot -> admitsOnChunk(request, slot, now)).orElse(true);
+    }
+
+    private boolean admitsSnapshot(long now) {
+        snapshotsWait = snapshotsWait || !inheritedLocks.admitsSnapshot(sessions, now);
+        return !snapshotsWait;
     }
 
     private boolean hasAllCopies() {
@@ -244,6 +266,9 @@ final class RequestScheduler {
         var file = new BlockedFile(inode, condition);
         Stream<Long> openers = condition == Opener.DISCONNECTED ? inherited.readersOf(inode) : inherited.openers(inode);
         if (!blocked.contains(file) && openers.anyMatch(session -> blocks(session, file, now))) {
+            if (blocked.size() >= MAX_BLOCKED_FILES) {
+                blocked.clear();
+            }
             blocked.add(file);
         }
         return blocked.contains(file);
@@ -353,25 +378,26 @@ final class RequestScheduler {
 
     /** Forwards the delayed requests that need not wait any longer. */
     void forwardDelayed(long now) {
-        contended.clear();
         blocked.clear();
+        snapshotsWait = false;
         List.copyOf(delayed).forEach(request -> reconsider(request, now));
     }
 
     /** Forwards the delayed requests for one chunk that need not wait any longer. */
     void forwardDelayed(Slot slot, long now) {
-        Objects.requireNonNullElse(contended.remove(slot), Set.<Request>of()).stream()
-                .filter(delayed::contains)
+        contended.getOrDefault(slot, Set.of()).stream()
+                .limit(MAX_WOKEN)
+                .toList()
                 .forEach(request -> reconsider(request, now));
     }
 
     private void reconsider(Request request, long now) {
-        if (admits(request, now)) {
-            delayed.remove(request);
-            forward(request, now);
-        } else {
-            requeue(request);
-        }
+        request.client.isolate(() -> {
+            if (admits(request, now)) {
+                dequeue(request);
+                forward(request, now);
+            }
+        });
     }
 
     private void forward(Request request, long now) {

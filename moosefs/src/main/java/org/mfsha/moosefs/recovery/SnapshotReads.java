@@ -47,7 +47,13 @@ final class SnapshotReads {
         }
         int id = FIRST_ID + (int) (sent++ % ID_COUNT);
         inFlight.put(id, new Read(read, now + REPEAT_INTERVAL));
+        read.ownId = id;
         return withId(read.packet, id);
+    }
+
+    /** Forgets a request whose reply is no longer needed. */
+    void remove(Request request) {
+        inFlight.remove(request.ownId);
     }
 
     /** Returns a message from the master with the client's own id; empty if it is a reply that is no longer needed. */

@@ -3,12 +3,15 @@ package org.mfsha.agent.serving.proxy;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.LoanChannel;
@@ -29,9 +32,10 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * it over. Used only by the proxy's thread.
  *
  * <p>One socket is not read while the other socket's send buffer is full, which bounds memory use. If the connection
- * closes, the firewall hides that from the client, as it does without the proxy.
+ * closes, the firewall hides that from the client, as it does without the proxy. An unexpected exception in the
+ * work for a connection closes only that connection.
  */
-final class ProxyConnection implements Client.Endpoint {
+final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
     private static final Logger LOG = System.getLogger(ProxyConnection.class.getName());
     private static final int BACKPRESSURE_BYTES = 16 * 1024;
 
@@ -57,16 +61,23 @@ final class ProxyConnection implements Client.Endpoint {
      * @param buffer a direct buffer whose content is valid only within one call
      * @param beforeReplies called when bytes from mfsmaster have been read, but not handled; must not use the buffer
      * @param onOutput called when a connection needs a {@link #flush}
+     * @param onResumed called when a connection continues a session of the previous master
+     * @param onFailure called when a connection has been closed because of an unexpected exception
      */
     record Context(
             RecoveryPolicy policy,
             LoanChannel loans,
             Poller<Runnable> poller,
+            Turns turns,
             ByteBuffer buffer,
             Runnable beforeReplies,
-            Consumer<ProxyConnection> onOutput) {}
+            Consumer<ProxyConnection> onOutput,
+            Consumer<ProxyConnection> onResumed,
+            BiConsumer<ProxyConnection, RuntimeException> onFailure) {}
 
     private enum Stage {
+        /** Neither socket is read until the connection has its first turn. */
+        WAITING,
         PROXIED,
         /** Messages pass unchanged, until the socket can be offered. */
         RETURNING,
@@ -79,13 +90,18 @@ final class ProxyConnection implements Client.Endpoint {
     private final LoanEvent.Lent loan;
     private final Side client;
     private final Side master;
-    private Stage stage = Stage.RETURNING;
+    private final Runnable admission = this::proxy;
+    private final Runnable offeredTurn = this::runOffered;
+    private LongConsumer offered = _ -> {};
+    private Stage stage = Stage.WAITING;
 
     /** Present while the stage is PROXIED. */
     private Optional<Client> state = Optional.empty();
 
+    /** The first unexpected exception. The next {@link #flush} closes the connection. */
+    private Optional<RuntimeException> failure = Optional.empty();
+
     private long now;
-    private long handedOverAt;
     private long nextOfferAt;
     private long sentToClientAt;
     private long countedBytes;
@@ -93,8 +109,9 @@ final class ProxyConnection implements Client.Endpoint {
     private int answeredOffers;
     private OptionalLong unreadSince = OptionalLong.empty();
 
-    /** One of the two sockets, with its framing state and output buffer. It is run when the socket is ready. */
+    /** One of the two sockets, with its framing state and output buffer. It is run in its turn. */
     private final class Side implements Runnable {
+        final Runnable onReady = () -> context.turns.add(host(), this);
         final StreamSocket socket;
         final Framer framer;
         final Outbox outbox = new Outbox();
@@ -111,7 +128,7 @@ final class ProxyConnection implements Client.Endpoint {
 
         @Override
         public void run() {
-            if (stage != Stage.CLOSED && reading) {
+            if (stage != Stage.CLOSED && failure.isEmpty() && reading) {
                 read(this);
             }
             context.onOutput.accept(ProxyConnection.this);
@@ -130,7 +147,7 @@ final class ProxyConnection implements Client.Endpoint {
         void watch(boolean mayRead, boolean mayWrite) throws IOException {
             reading = mayRead && !inputEnded;
             context.poller.watch(
-                    socket.descriptor(), this, reading, mayWrite && !outputEnded && outbox.readyBytes() > 0);
+                    socket.descriptor(), onReady, reading, mayWrite && !outputEnded && outbox.readyBytes() > 0);
         }
 
         boolean hasRoom() {
@@ -142,26 +159,33 @@ final class ProxyConnection implements Client.Endpoint {
         }
     }
 
-    /** Takes ownership of a loan's sockets. Unless {@link #proxy} follows, the next {@link #flush} gives it back. */
+    /** Takes ownership of a loan's sockets. Either {@link #admit} or {@link #handOver} must follow. */
     ProxyConnection(LoanEvent.Lent loan, Context context, long now) {
         this.context = context;
         this.loan = loan;
         this.client = new Side(loan.client(), new Framer(Framer.MAX_REQUEST_BYTES, new Requests()));
         this.master = new Side(loan.master(), new Framer(Integer.MAX_VALUE, new Replies()));
         this.now = now;
-        this.handedOverAt = now;
         this.nextOfferAt = now;
         this.sentToClientAt = now;
     }
 
-    /** Passes the connection to the policy. Returns the session of the previous master that it continues, if any. */
-    OptionalLong proxy() {
+    /** Passes the connection to the policy in the next turn of its host. */
+    void admit() {
+        context.turns.add(host(), admission);
+    }
+
+    private void proxy() {
+        now = BootClock.nanos();
+        context.onOutput.accept(this);
         var session = new ClientSession(
                 loan.session(), loan.registerCode(), MooseVersion.ofWire(loan.clientVersion()), loan.sessionFlags());
         stage = Stage.PROXIED;
         Client opened = context.policy.open(this, session, now);
         state = stage == Stage.PROXIED ? Optional.of(opened) : Optional.empty();
-        return opened.resumedSession();
+        if (opened.resumedSession().isPresent()) {
+            context.onResumed.accept(this);
+        }
     }
 
     private void read(Side side) {
@@ -185,6 +209,8 @@ final class ProxyConnection implements Client.Endpoint {
             evict(Failures.message(e));
         } catch (IOException e) {
             failed(e);
+        } catch (RuntimeException e) {
+            fail(e);
         }
     }
 
@@ -195,10 +221,15 @@ final class ProxyConnection implements Client.Endpoint {
      * @param hasLease whether the client may get replies. The proxy makes some itself, which the interposer cannot hold
      */
     void flush(boolean hasLease, long time) {
+        if (failure.isPresent()) {
+            close();
+            context.onFailure.accept(this, failure.get());
+            failure = Optional.empty();
+        }
         if (stage == Stage.OFFERED && master.inputEnded) {
             close(); // mfsmaster has taken the socket, or has closed the connection.
         }
-        if (stage == Stage.CLOSED) {
+        if (stage == Stage.CLOSED || stage == Stage.WAITING) {
             return;
         }
         try {
@@ -217,6 +248,8 @@ final class ProxyConnection implements Client.Endpoint {
             master.watch(client.hasRoom(), true);
         } catch (IOException e) {
             failed(e);
+        } catch (RuntimeException e) {
+            fail(e);
         }
     }
 
@@ -265,27 +298,38 @@ final class ProxyConnection implements Client.Endpoint {
         }
     }
 
-    /** Returns whether the socket is about to go back. A client that never completes a message stops counting. */
-    boolean isReturning(long time) {
-        return (stage == Stage.RETURNING || stage == Stage.OFFERED) && time - handedOverAt < SILENCE_TIMEOUT;
+    /** Returns whether the socket is about to go back. */
+    boolean isReturning() {
+        return stage == Stage.RETURNING || stage == Stage.OFFERED;
     }
 
     long loanId() {
         return loan.id();
     }
 
+    @Override
+    public InetAddress host() {
+        return loan.address();
+    }
+
+    @Override
+    public long session() {
+        return loan.session();
+    }
+
     boolean isClosed() {
         return stage == Stage.CLOSED;
     }
 
-    /** Returns by how much {@link #retainedBytes} has grown since the last call. */
+    /** Returns by how much {@link #retainedBytes} has grown since the last call. A closed connection holds nothing. */
     long takeGrowth() {
         long before = countedBytes;
-        countedBytes = retainedBytes();
+        countedBytes = isClosed() ? 0 : retainedBytes();
         return countedBytes - before;
     }
 
-    long retainedBytes() {
+    @Override
+    public long retainedBytes() {
         return IDLE_BYTES
                 + state.map(Client::retainedBytes).orElse(0)
                 + client.outbox.retainedBytes()
@@ -311,6 +355,29 @@ final class ProxyConnection implements Client.Endpoint {
         context.onOutput.accept(this);
     }
 
+    @Override
+    public void offer(LongConsumer work, long time) {
+        offered = work;
+        context.turns.add(host(), offeredTurn);
+    }
+
+    private void runOffered() {
+        if (stage == Stage.PROXIED && failure.isEmpty() && client.hasRoom()) {
+            now = BootClock.nanos();
+            try {
+                offered.accept(now);
+            } catch (RuntimeException e) {
+                fail(e);
+            }
+        }
+    }
+
+    @Override
+    public void fail(RuntimeException e) {
+        failure = failure.or(() -> Optional.of(e));
+        context.onOutput.accept(this);
+    }
+
     /** Closes both descriptors without informing the policy. */
     void closeSockets() {
         if (stage == Stage.CLOSED) {
@@ -318,7 +385,10 @@ final class ProxyConnection implements Client.Endpoint {
         }
         stage = Stage.CLOSED;
         state = Optional.empty();
+        context.turns.remove(host(), admission);
+        context.turns.remove(host(), offeredTurn);
         for (Side side : List.of(master, client)) {
+            context.turns.remove(host(), side);
             try (side.socket) {
                 side.watch(false, false);
             } catch (IOException e) {
@@ -349,8 +419,8 @@ final class ProxyConnection implements Client.Endpoint {
     public void handOver() {
         stage = Stage.RETURNING;
         state = Optional.empty();
-        handedOverAt = BootClock.nanos();
-        nextOfferAt = handedOverAt;
+        offered = _ -> {}; // It refers to the policy's state, which no longer counts as memory of this connection.
+        nextOfferAt = BootClock.nanos();
         context.onOutput.accept(this);
     }
 

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -36,10 +35,15 @@ import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
  * Relays the sockets that the interposer lends, on one thread, from the takeover until this node stops serving. After
  * the handover it is idle, unless a late mount returns. All methods except {@link #run} may be called by any thread.
+ *
+ * <p>Clients are not trusted, so the work is done in {@link Turns}. A turn admits one connection, reads one buffer from
+ * one socket, or sends one portion of cache invalidations. The memory limit is checked after each turn and each tick,
+ * and no tick waits for more than {@link #MAX_ROUND} and one turn.
  */
 final class ProxyLoop {
     private static final Logger LOG = System.getLogger(ProxyLoop.class.getName());
@@ -57,8 +61,11 @@ final class ProxyLoop {
     /** The memory limit for all connections together. Running out of heap would terminate the agent. */
     static final long MAX_RETAINED_BYTES = 48L << 20;
 
-    /** If the connections' buffers grow by this much, their limit is checked before the next tick is due. */
-    private static final long MAX_UNCHECKED_BYTES = 4 << 20;
+    /** At the memory limit, at least this much is freed, because each choice of connections visits all of them. */
+    private static final long MIN_FREED_BYTES = 1 << 20;
+
+    /** After this time, a round leaves the remaining turns to the next one. */
+    private static final long MAX_ROUND = RecoveryPolicy.TICK.toNanos();
 
     /** The file descriptors that are left for the rest of the agent. */
     private static final int SPARE_DESCRIPTORS = 1_024;
@@ -103,6 +110,7 @@ final class ProxyLoop {
     private final ProxyConnection.Context context;
     private final Map<Long, ProxyConnection> connections = new LinkedHashMap<>();
     private final Set<ProxyConnection> unflushed = new LinkedHashSet<>();
+    private final Turns turns = new Turns();
     private final Set<Long> resumedSessions = new HashSet<>();
     private final List<InetAddress> awaitedClients;
     private final Semaphore relayed = new Semaphore(0);
@@ -119,9 +127,11 @@ final class ProxyLoop {
 
     private OptionalLong suspendedAt = OptionalLong.empty();
     private OptionalLong lacksDescriptorsSince = OptionalLong.empty();
+    private OptionalLong returningSince = OptionalLong.empty();
     private boolean handingOver;
     private boolean hasLostReports;
-    private long grownBytes;
+    private boolean hasFailed;
+    private long retainedBytes;
     private long surveyedAt = BootClock.nanos();
     private long reportedAt = surveyedAt;
 
@@ -149,7 +159,15 @@ final class ProxyLoop {
         this.absentMounts = policy.absentMounts(surveyedAt);
         this.poller = new Poller<>();
         this.context = new ProxyConnection.Context(
-                policy, loans, poller, ByteBuffer.allocateDirect(BUFFER_BYTES), this::receiveAppends, unflushed::add);
+                policy,
+                loans,
+                poller,
+                turns,
+                ByteBuffer.allocateDirect(BUFFER_BYTES),
+                this::receiveAppends,
+                unflushed::add,
+                this::countReconnection,
+                this::failed);
     }
 
     /**
@@ -203,7 +221,7 @@ final class ProxyLoop {
         return waitingFor;
     }
 
-    /** Returns why a client was first served directly, although it needed the proxy. */
+    /** Returns why a client first lost the proxy's protections, although it needed them. */
     Optional<String> bypass() {
         return bypass;
     }
@@ -227,11 +245,17 @@ final class ProxyLoop {
         long tickedAt = BootClock.nanos() - IDLE_TICK.toNanos();
         while (true) {
             poller.watch(loans.descriptor(), this::receiveEvents, hasRoom() && lacksDescriptorsSince.isEmpty(), false);
-            List<Runnable> ready = poller.await(isIdle() ? IDLE_TICK : RecoveryPolicy.TICK);
+            Duration timeout = isIdle() ? IDLE_TICK : RecoveryPolicy.TICK;
+            List<Runnable> ready = poller.await(turns.isEmpty() ? timeout : Duration.ZERO);
             if (stopped) {
                 return;
             }
             ready.forEach(Runnable::run);
+            long startedAt = BootClock.nanos();
+            while (!turns.isEmpty() && BootClock.nanos() - startedAt < MAX_ROUND) {
+                turns.next().run();
+                flushAll();
+            }
             long now = BootClock.nanos();
             if (now - tickedAt >= (isIdle() ? IDLE_TICK : policy.tickInterval()).toNanos() || isTickUrgent()) {
                 tick(now);
@@ -239,7 +263,7 @@ final class ProxyLoop {
             }
             pacing.setDemand(policy.demand(now));
             flushAll();
-            if (ready.size() < Poller.MAX_READY && relayed.hasQueuedThreads()) {
+            if (ready.size() < Poller.MAX_READY && turns.isEmpty() && relayed.hasQueuedThreads()) {
                 relayed.release();
             }
         }
@@ -250,7 +274,7 @@ final class ProxyLoop {
     }
 
     private boolean isTickUrgent() {
-        return grownBytes > MAX_UNCHECKED_BYTES || (suspended && suspendedAt.isEmpty());
+        return suspended && suspendedAt.isEmpty();
     }
 
     private void flushAll() {
@@ -260,11 +284,26 @@ final class ProxyLoop {
             for (ProxyConnection connection : due) {
                 long now = BootClock.nanos();
                 connection.flush(interposer.hasLease(now), now);
-                grownBytes += connection.takeGrowth();
+                retainedBytes += connection.takeGrowth();
                 if (connection.isClosed()) {
                     connections.remove(connection.loanId(), connection);
                 }
             }
+            if (unflushed.isEmpty() && retainedBytes > MAX_RETAINED_BYTES) {
+                limitMemory();
+            }
+        }
+    }
+
+    /** Counts the memory of all connections anew, and closes some if it exceeds the limit. */
+    private void limitMemory() {
+        connections.values().forEach(connection -> retainedBytes += connection.takeGrowth());
+        if (retainedBytes > MAX_RETAINED_BYTES) {
+            List<ProxyConnection> open = connections.values().stream()
+                    .filter(each -> !each.isClosed())
+                    .toList();
+            Evictions.choose(open, MAX_RETAINED_BYTES - MIN_FREED_BYTES)
+                    .forEach(each -> each.evict("the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB"));
         }
     }
 
@@ -324,9 +363,23 @@ final class ProxyLoop {
         unflushed.add(connection);
         if (connections.size() > capacity()) {
             bypassed(loan.session(), descriptorAdvice());
+            connection.handOver();
         } else {
-            connection.proxy().ifPresent(session -> countReconnection(session, loan.address()));
+            connection.admit();
         }
+    }
+
+    /**
+     * Handles a connection that an unexpected exception has closed. Its client will resend the same request, so the
+     * policy stops keeping that session after the handover.
+     */
+    private void failed(ProxyConnection connection, RuntimeException e) {
+        // A client may be able to repeat the failure at will.
+        LOG.log(hasFailed ? Level.DEBUG : Level.ERROR, "the recovery proxy failed for " + connection, e);
+        hasFailed = true;
+        reportBypass("the connection of " + connection + " was closed after an internal error ("
+                + e.getClass().getSimpleName() + ")");
+        policy.bypassed(connection.session());
     }
 
     private String descriptorAdvice() {
@@ -349,10 +402,12 @@ final class ProxyLoop {
      * Records that a client of the previous master has reconnected. Several mounts can share an address, so a second
      * connection of the same session must not be counted as another mount.
      */
-    private void countReconnection(long session, InetAddress address) {
+    private void countReconnection(ProxyConnection connection) {
+        long session = connection.session();
+        InetAddress address = connection.host();
         if (handingOver) {
             LOG.log(
-                    Level.INFO,
+                    resumedSessions.add(session) ? Level.INFO : Level.DEBUG,
                     "recovering the late mount on {0} (session {1})",
                     address.getHostAddress(),
                     String.valueOf(session));
@@ -365,7 +420,6 @@ final class ProxyLoop {
     }
 
     private void tick(long now) throws IOException {
-        grownBytes = 0;
         connections.values().forEach(connection -> connection.tick(now));
         limitMemory();
         Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
@@ -387,10 +441,19 @@ final class ProxyLoop {
         } else {
             interposer.stopLending();
         }
-        if (policy.isHandedOver() && connections.values().stream().noneMatch(each -> each.isReturning(now))) {
-            handedOver.countDown();
+        if (policy.isHandedOver()) {
+            awaitReturns(now);
         }
         checkChannel(now);
+    }
+
+    /** Ends the handover when the sockets are back. A client can keep its own by never completing a message. */
+    private void awaitReturns(long now) {
+        returningSince = OptionalLong.of(returningSince.orElse(now));
+        if (now - returningSince.getAsLong() >= MooseConstants.SILENCE_TIMEOUT.toNanos()
+                || connections.values().stream().noneMatch(ProxyConnection::isReturning)) {
+            handedOver.countDown();
+        }
     }
 
     private void advance(long now) {
@@ -398,6 +461,7 @@ final class ProxyLoop {
         policy.tick(host.registration(), now);
         if (!handingOver && policy.isRecovered(now)) {
             handingOver = true;
+            resumedSessions.clear(); // From now on it has the late mounts, each of which is logged once.
             policy.startHandover(now);
             survey(now);
         }
@@ -416,12 +480,13 @@ final class ProxyLoop {
         }
         if (waitingFor.isPresent() && now - reportedAt >= REPORT_INTERVAL) {
             reportedAt = now;
-            List<String> pending = policy.pendingWork(now).toList();
+            long pending = policy.pendingWork(now).count();
             LOG.log(
                     Level.INFO,
                     "recovery after the takeover is waiting for {0}{1}",
-                    String.join("; ", pending.subList(0, Math.min(pending.size(), MAX_REPORTED))),
-                    pending.size() > MAX_REPORTED ? "; and " + (pending.size() - MAX_REPORTED) + " more" : "");
+                    String.join(
+                            "; ", policy.pendingWork(now).limit(MAX_REPORTED).toList()),
+                    pending > MAX_REPORTED ? "; and " + (pending - MAX_REPORTED) + " more" : "");
         }
     }
 
@@ -436,22 +501,6 @@ final class ProxyLoop {
                 throw new IOException(descriptorAdvice());
             }
             receiveEvents();
-        }
-    }
-
-    /** Closes the largest connections until the memory limit is met. */
-    private void limitMemory() {
-        long excess = connections.values().stream()
-                        .mapToLong(ProxyConnection::retainedBytes)
-                        .sum()
-                - MAX_RETAINED_BYTES;
-        if (excess > 0) {
-            List<ProxyConnection> open = new ArrayList<>(connections.values());
-            open.sort(Comparator.comparingLong(connection -> -connection.retainedBytes()));
-            for (int i = 0; excess > 0; i++) {
-                excess -= open.get(i).retainedBytes();
-                open.get(i).evict("the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB");
-            }
         }
     }
 

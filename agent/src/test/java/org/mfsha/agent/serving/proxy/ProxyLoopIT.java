@@ -9,6 +9,8 @@ import static org.mfsha.agent.serving.RawMount.SUPERUSER;
 import static org.mfsha.agent.serving.RawMount.message;
 
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,10 +20,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.InterposedMaster;
 import org.mfsha.agent.master.standby.PrivateHost.HostAction;
@@ -275,6 +283,40 @@ final class ProxyLoopIT implements ProxyLoop.Host {
     }
 
     @Test
+    void closesAConnectionOfTheLargestHostAlthoughAnotherHostHasTheLargestConnection() throws Exception {
+        withProxy(() -> {
+            byte[] content = new byte[20_000];
+            int requests = 90;
+            var largest = new RawMount(master, Inet4Address.ofLiteral("127.0.0.78"));
+            List<RawMount> others = new ArrayList<>();
+            while (others.size() <= ProxyLoop.MAX_RETAINED_BYTES / content.length / requests) {
+                others.add(mount());
+            }
+            awaitProxiedClients(others.size() + 1);
+            master.interposer().shortenLease(0); // The proxy keeps each request until its reply.
+
+            for (int id = 1; id <= requests + 10; id++) {
+                largest.send(setValue(id, MISSING_INODE, content));
+            }
+            try {
+                for (RawMount other : others) {
+                    for (int id = 1; id <= requests; id++) {
+                        other.send(setValue(id, MISSING_INODE, content));
+                    }
+                }
+            } catch (SocketException _) {
+                // The proxy has closed that connection already.
+            }
+
+            Await.until("a closed connection", () -> loop.report().proxiedClients() <= others.size());
+            master.interposer().extendLease(Long.MAX_VALUE);
+            for (int id = 1; id <= requests + 10; id++) {
+                assertThat(largest.reply().getInt()).isEqualTo(id);
+            }
+        });
+    }
+
+    @Test
     void doesNotAdvanceTheRecoveryWhileClientsCannotReachTheMaster() throws Exception {
         withProxy(() -> {
             loop.suspended(true);
@@ -334,6 +376,65 @@ final class ProxyLoopIT implements ProxyLoop.Host {
             mount.awaitEnd();
             assertThat(closesRevealed).isTrue();
             mount();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closesOnlyTheConnectionForWhichThePolicyFails(boolean inTick) throws Exception {
+        withMaster(() -> {
+            var isDefective = new AtomicBoolean(!inTick);
+            startProxyThatDelaysAppends(_ -> {
+                if (isDefective.get()) {
+                    throw new IllegalStateException("a defect");
+                }
+            });
+            RawMount offender = mount();
+            RawMount other = mount();
+            other.send(message(STATFS, 2));
+
+            offender.send(append(1));
+            if (inTick) {
+                Await.until("the delay", () -> loop.report().delayedRequests() == 2);
+                isDefective.set(true);
+            }
+
+            offender.awaitEnd();
+            registration = WRITABLE;
+            assertThat(other.reply().getInt()).isEqualTo(2);
+            awaitProxiedClients(1);
+            assertThat(loop.report().delayedRequests()).isZero();
+            assertThat(loop.bypass().orElseThrow()).contains("session " + offender.session(), "internal error");
+            assertThat(closesRevealed).isFalse();
+        });
+    }
+
+    @Test
+    void servesAHostWithoutWaitingForAllExpensiveRequestsOfAnother() throws Exception {
+        withMaster(() -> {
+            int count = 200;
+            Set<Long> handled = ConcurrentHashMap.newKeySet();
+            startProxyThatDelaysAppends(inode -> {
+                if (handled.add(inode)) {
+                    LockSupport.parkNanos(Duration.ofMillis(50).toNanos()); // Stands for the work.
+                }
+            });
+            List<RawMount> flood = new ArrayList<>();
+            while (flood.size() < count) {
+                flood.add(new RawMount(master));
+            }
+            var other = new RawMount(master, Inet4Address.ofLiteral("127.0.0.78"));
+            Await.until("the admissions", () -> loop.report().proxiedClientsTotal() == count + 1);
+            freeze();
+            for (int i = 0; i < count; i++) {
+                flood.get(i).send(append(MISSING_INODE + i));
+            }
+            mayRun.release();
+
+            other.assertIsServed();
+
+            assertThat(handled.size()).isBetween(1, count / 2);
+            stopProxy();
         });
     }
 
@@ -422,8 +523,26 @@ final class ProxyLoopIT implements ProxyLoop.Host {
 
     /** @param absentFor the sessions of the previous master, which have all files open */
     private void startProxy(Map<Long, Duration> absentFor) throws IOException {
+        // The takeover lies in the past, so that the time for absent mounts to reconnect is over.
+        startProxy(absentFor, (_, _) -> true, BootClock.nanos() - TIMEOUT.toNanos());
+    }
+
+    /** Starts a proxy that awaits a mount for an hour, and calls back whenever it tests if that has a file open. */
+    private void startProxyThatDelaysAppends(LongConsumer onInode) throws IOException {
+        InheritedState.OpenFiles openFiles = (_, inode) -> {
+            onInode.accept(inode);
+            return true;
+        };
+        startProxy(
+                Map.of(1_000_000L, Duration.ZERO),
+                openFiles,
+                BootClock.nanos() + Duration.ofHours(1).toNanos());
+    }
+
+    private void startProxy(Map<Long, Duration> absentFor, InheritedState.OpenFiles openFiles, long takeoverAt)
+            throws IOException {
         var inherited = new InheritedState(
-                List.of(), List.of(), absentFor.keySet(), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
+                List.of(), List.of(), absentFor.keySet(), openFiles, Map.of(), RecentChanges.NONE, Map.of());
         var previous = new PreviousMaster(
                 inherited,
                 new PreviousMounts(Map.of(), absentFor),
@@ -433,8 +552,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 Set.of(Evidence.CHANGELOG_COMPLETE),
                 Duration.ZERO,
                 AbsentMounts.NONE);
-        // The takeover lies in the past, so that the time for absent mounts to reconnect is over.
-        var policy = new RecoveryPolicy(previous, BootClock.nanos() - TIMEOUT.toNanos());
+        var policy = new RecoveryPolicy(previous, takeoverAt);
         Interposer interposer = master.interposer();
         loop = new ProxyLoop(interposer, interposer.startLending(), policy, new Pacing(_ -> {}, 0), this, List.of());
         running = new FutureTask<>(() -> {
@@ -497,6 +615,10 @@ final class ProxyLoopIT implements ProxyLoop.Host {
         waiter.send(flock(inode, LOCK_EXCLUSIVE));
         waiter.assertIsServed();
         return inode;
+    }
+
+    private static byte[] append(int inode) {
+        return message(TRUNCATE, 1, inode, (byte) (1 | 2 | 8), SUPERUSER, 1L);
     }
 
     private static byte[] flock(int inode, byte command) {
