@@ -115,6 +115,10 @@ final class ChunkRepair {
     private final Map<Slot, Long> emptyChunks = new HashMap<>();
     private final Set<Slot> requestedAgain = new HashSet<>();
     private final Map<Request, Diagnosis> refused = new HashMap<>();
+
+    /** The number of requests for which {@link #isQuerying} is true. */
+    private final Map<Long, Integer> queriesByInode = new HashMap<>();
+
     private Optional<Long> firstQueryAt = Optional.empty();
 
     ChunkRepair(InheritedState inherited, InheritedLocks inheritedLocks, boolean changelogComplete) {
@@ -172,9 +176,11 @@ final class ChunkRepair {
 
     /** Returns whether the end of a write must wait, because a REPAIR of its file may be on its way. */
     boolean delaysEnd(Request end) {
-        long inode = Messages.inode(end.packet);
-        return refused.keySet().stream()
-                .anyMatch(request -> isQuerying(request) && Messages.inode(request.packet) == inode);
+        return queriesByInode.containsKey(Messages.inode(end.packet));
+    }
+
+    private void queryEnded(Request request) {
+        queriesByInode.computeIfPresent(Messages.inode(request.packet), (_, count) -> count > 1 ? count - 1 : null);
     }
 
     /**
@@ -185,6 +191,7 @@ final class ChunkRepair {
         Diagnosis diagnosis = requireNonNull(refused.get(request));
         Step answered = diagnosis.step;
         diagnosis.step = Step.NONE;
+        queryEnded(request);
         Slot slot = request.slot.orElseThrow();
         int length = reply.payload().length;
         switch (answered) {
@@ -291,11 +298,15 @@ final class ChunkRepair {
 
     private void send(Request request, Step step, Packet query) {
         requireNonNull(refused.get(request)).step = step;
+        queriesByInode.merge(Messages.inode(request.packet), 1, Integer::sum);
         request.send(query);
     }
 
     /** Forgets a request that has been answered or abandoned. */
     void remove(Request request) {
+        if (isQuerying(request)) {
+            queryEnded(request);
+        }
         refused.remove(request);
     }
 

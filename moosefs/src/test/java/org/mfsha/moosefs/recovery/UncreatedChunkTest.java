@@ -152,6 +152,16 @@ final class UncreatedChunkTest {
     }
 
     @Test
+    void delaysNoEndOfAWriteOnceTheConnectionOfTheRepairHasClosed() {
+        inherit(1, true, true, Set.of(1L));
+        refuseWrite(CHUNK_LOST, 4, 1, 0, CHUNK);
+
+        scenario.policy.close(mount.client, scenario.now);
+
+        scenario.new Mount(2).assertForwarded(ClientPackets.writeEnd(1, FILE, CHUNK + 1));
+    }
+
+    @Test
     void keepsChunkWhoseWriteHasEnded() {
         inherit(1, true, true, Set.of(1L));
         mount.assertForwarded(ClientPackets.writeEnd(2, FILE, CHUNK));
