@@ -37,7 +37,8 @@ final class MovingChunkserversTest {
     void refusalIsReportedUntilTheAttemptsHaveEnded() {
         moving.onRefused(M1, 0);
 
-        Problem problem = moving.problem(list(), MovingChunkservers.MEMORY_NANOS).orElseThrow();
+        Problem problem =
+                moving.problem(list(), MovingChunkservers.MEMORY_NANOS).orElseThrow();
         assertThat(problem.subject()).isEqualTo("m1");
         assertThat(problem.remedy()).contains("CSSERV_LISTEN_HOST").doesNotContain("BIND_HOST");
         assertThat(moving.problem(list(), MovingChunkservers.MEMORY_NANOS + 1)).isEmpty();

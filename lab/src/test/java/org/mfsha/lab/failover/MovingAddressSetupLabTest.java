@@ -76,7 +76,10 @@ class MovingAddressSetupLabTest {
             assertThat(unmanaged.isRunning()).isTrue();
 
             lab.kill("m1", CHUNKSERVER);
-            Await.until("the end of the chunkserver", Cluster.TIMEOUT, () -> connected().isEmpty());
+            Await.until(
+                    "the end of the chunkserver",
+                    Cluster.TIMEOUT,
+                    () -> connected().isEmpty());
             lab.start("m1");
             awaitChunkserverAt(Lab.VIRTUAL_IP); // As in the quick start, it connects from that address.
             for (Commands.Result accepted : List.of(

@@ -84,7 +84,8 @@ public final class Listeners {
     public static List<Bound> boundTo(List<Inet4Address> addresses) throws IOException {
         return find(socket -> addresses.stream().anyMatch(socket.address()::equals)).stream()
                 .distinct()
-                .sorted(Comparator.comparingInt((Bound socket) -> socket.listener().port())
+                .sorted(Comparator.comparingInt(
+                                (Bound socket) -> socket.listener().port())
                         .thenComparing(Bound::toString))
                 .toList();
     }

@@ -122,7 +122,15 @@ public final class RecoveryPolicy {
         this.restored = new RestoredReservations(previous.restored());
         this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
-                inherited, sessions, inheritedLocks, locks, bufferedWrites, missedInvalidations, resent, chunkRepair, now);
+                inherited,
+                sessions,
+                inheritedLocks,
+                locks,
+                bufferedWrites,
+                missedInvalidations,
+                resent,
+                chunkRepair,
+                now);
         scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
         previous.chunks().undone().forEach(undone::add);

@@ -4,37 +4,37 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.flock;
 import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
-import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
-import static org.mfsha.moosefs.recovery.ClientPackets.truncate;
-import static org.mfsha.moosefs.recovery.RecoveryFixtures.READ;
 import static org.mfsha.moosefs.recovery.ClientPackets.lengthReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.posixLock;
+import static org.mfsha.moosefs.recovery.ClientPackets.rangeInvalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.read;
 import static org.mfsha.moosefs.recovery.ClientPackets.status;
+import static org.mfsha.moosefs.recovery.ClientPackets.truncate;
 import static org.mfsha.moosefs.recovery.ClientPackets.write;
 import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
 import static org.mfsha.moosefs.recovery.RecoveryFixtures.CHUNK;
 import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
 import static org.mfsha.moosefs.recovery.RecoveryFixtures.OPEN_IN_BOTH_SESSIONS;
+import static org.mfsha.moosefs.recovery.RecoveryFixtures.READ;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import java.nio.ByteBuffer;
-import java.util.stream.IntStream;
-import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
 import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests the invalidations that a reconnected mount gets, and the requests that wait for them. */
@@ -62,9 +62,8 @@ final class CacheRefreshTest {
 
     /** Returns a late mount that has the inodes from 100 on open. */
     private Mount returnToManyFiles(int count) {
-        scenario = new Scenario(LongStream.range(100, 100 + count)
-                .boxed()
-                .collect(Collectors.toMap(inode -> inode, _ -> Set.of(1L))));
+        scenario = new Scenario(
+                LongStream.range(100, 100 + count).boxed().collect(Collectors.toMap(inode -> inode, _ -> Set.of(1L))));
         scenario.startHandover();
         return scenario.new Mount(1);
     }

@@ -2,9 +2,9 @@ package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.createReply;
+import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.lookup;
 import static org.mfsha.moosefs.recovery.ClientPackets.lookupReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.other;

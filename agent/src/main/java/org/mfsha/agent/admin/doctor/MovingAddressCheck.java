@@ -87,7 +87,8 @@ public record MovingAddressCheck(List<Setting> settings, List<Listeners.Bound> s
         return new MovingAddressCheck(
                 settings(config.master().cfg(), virtualIps, NameResolver.ofThisHost()),
                 Listeners.boundTo(virtualIps).stream()
-                        .filter(socket -> !masterPorts.contains(socket.listener().port()))
+                        .filter(socket ->
+                                !masterPorts.contains(socket.listener().port()))
                         .filter(socket -> beforeFirstLeader || isChunkserver(socket))
                         .toList(),
                 beforeFirstLeader && Host.local().hasAddress(virtualIps.getFirst()) ? registered(config) : List.of());
@@ -151,11 +152,12 @@ public record MovingAddressCheck(List<Setting> settings, List<Listeners.Bound> s
         } catch (IOException _) {
             return List.of(); // No mfsmaster may be running yet. The next one refuses such a chunkserver in any case.
         }
-        long fromVirtualIp = TcpConnections.established(
-                        virtualIps, Set.of(config.master().ports().chunkservers()))
-                .stream()
-                .filter(connection -> connection.remote().getAddress().equals(virtualIps.getFirst()))
-                .count();
+        long fromVirtualIp =
+                TcpConnections.established(
+                                virtualIps, Set.of(config.master().ports().chunkservers()))
+                        .stream()
+                        .filter(connection -> connection.remote().getAddress().equals(virtualIps.getFirst()))
+                        .count();
         return endpoints.size() <= fromVirtualIp && willHaveOwnAddress(config) ? List.of() : endpoints;
     }
 

@@ -105,8 +105,8 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         try {
             check = MovingAddressCheck.of(currentConfig.get(), true);
         } catch (IOException e) {
-            throw new OperationException("could not adopt mfsmaster: checking the chunkservers failed: "
-                    + Failures.message(e));
+            throw new OperationException(
+                    "could not adopt mfsmaster: checking the chunkservers failed: " + Failures.message(e));
         }
         Optional<String> refusal = check.refusal();
         if (refusal.isPresent()) {

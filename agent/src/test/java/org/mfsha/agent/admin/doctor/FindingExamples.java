@@ -123,10 +123,7 @@ public final class FindingExamples {
                 serving(List.of(), List.of(new Client(1, "10.77.0.41", OLD, "/mnt", "/", false)), false),
                 new ChunkserverAccessCheck(serving(List.of(), List.of(), false), List.of("10.77.0.31:9422")),
                 new MovingPeersCheck(
-                        serving(
-                                List.of(),
-                                List.of(new Client(1, "10.0.0.100", NEW, "/mnt", "/", false)),
-                                false),
+                        serving(List.of(), List.of(new Client(1, "10.0.0.100", NEW, "/mnt", "/", false)), false),
                         List.of(Inet4Address.ofLiteral("10.0.0.100"))),
                 new MovingAddressCheck(
                         List.of(
