@@ -9,7 +9,7 @@ LDFLAGS ?= -fPIE -static-pie $(HARDENED_LINK)
 OUT := ../build/native
 
 all: $(OUT)/mfsha-guard $(OUT)/mfsha-hook-client $(OUT)/libmfsha-synchronous.so $(OUT)/libmfsha-interposer.so \
-    $(OUT)/liblab-faults.so $(OUT)/lab-slow-link
+    $(OUT)/liblab-faults.so $(OUT)/liblab-slow-peers.so $(OUT)/lab-slow-link $(OUT)/lab-mapped-read
 
 $(OUT)/mfsha-guard: $(addprefix guard/,main.c deadline_thread.c child.c address.c options.c guard.h) \
     interposer/local_address.h
@@ -27,7 +27,11 @@ $(OUT)/libmfsha-interposer.so: LDFLAGS = -fPIC -shared -fvisibility=hidden -flto
 $(OUT)/liblab-faults.so: ../lab/src/main/c/host-faults.c
 $(OUT)/liblab-faults.so: LDFLAGS = -fPIC -shared -Wl,-soname,libnss_lab.so.2
 
+$(OUT)/liblab-slow-peers.so: ../lab/src/main/c/slow-peers.c
+$(OUT)/liblab-slow-peers.so: LDFLAGS = -fPIC -shared
+
 $(OUT)/lab-slow-link: ../lab/src/main/c/slow-link.c
+$(OUT)/lab-mapped-read: ../lab/src/main/c/mapped-read.c
 
 $(OUT)/%: Makefile
 	@mkdir -p $(OUT)

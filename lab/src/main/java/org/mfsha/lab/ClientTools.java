@@ -40,15 +40,22 @@ public record ClientTools(Host client) {
         throw new IOException(program + " exited with status " + result.exit() + ": " + result.output());
     }
 
+    /** Returns the lab's program that reads a file through mmap(2) ({@code lab/src/main/c/mapped-read.c}). */
+    public static Path mappedReadProgram() {
+        return LabNames.root().resolve("build/native/lab-mapped-read");
+    }
+
     /** Runs a tool, and returns its result regardless of the exit status. */
     Commands.Result tryRun(String program, List<String> arguments) throws IOException {
         Path output = Files.createTempFile(client.directory(), program, ".out");
         Path status = Files.createTempFile(client.directory(), program, ".status");
         List<String> command = new ArrayList<>(List.of("sh", "-c", "\"$@\"; echo $? >\"$0\"", status.toString()));
-        command.add(client.moosefs().program(program).toString());
+        // The shell stays outside the host, so that it still reports the status if the host loses power.
+        command.addAll(client.namespace()
+                .inside(List.of(client.moosefs().program(program).toString())));
         command.addAll(arguments);
         try {
-            Commands.start(client.namespace().inside(command), output);
+            Commands.start(command, output);
             Await.until("the exit of " + program, TIMEOUT, () -> Files.size(status) > 0);
             return new Commands.Result(
                     Integer.parseInt(Files.readString(status).strip()),

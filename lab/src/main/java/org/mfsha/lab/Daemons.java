@@ -61,7 +61,7 @@ final class Daemons {
                 }
             }
             case CHUNKSERVER -> startChunkserver(host);
-            case METALOGGER -> startMooseFsDaemon(host, "mfsmetalogger", _ -> true);
+            case METALOGGER -> startMooseFsDaemon(host, List.of(), "mfsmetalogger", _ -> true);
             case CLIENT -> mount(host);
         }
     }
@@ -107,6 +107,7 @@ final class Daemons {
     void startChunkserver(Host host) throws IOException, InterruptedException {
         startMooseFsDaemon(
                 host,
+                SlowPeers.launcher(spec, host),
                 "mfschunkserver",
                 pid -> host.namespace().contains(pid)
                         && HostProcess.isConnected(pid, spec.ports().chunkservers()));
@@ -115,21 +116,22 @@ final class Daemons {
     /** Does not wait for a connection, because there may be no master. */
     private void startInstalled(ChunkserverInstance instance) throws IOException, InterruptedException {
         Host host = instance.host();
-        String[] command = {
-            host.moosefs().program("mfschunkserver").toString(),
-            "-f",
-            "-c",
-            instance.configuration().toString()
-        };
+        String[] command =
+                daemonCommand(host, SlowPeers.launcher(spec, host), "mfschunkserver", instance.configuration());
         startUnlessRunning(
                 host, instance.process(), host.namespace()::contains, instance.name("mfschunkserver"), command);
     }
 
-    private void startMooseFsDaemon(Host host, String program, StartupProbe probe)
+    private void startMooseFsDaemon(Host host, List<String> launcher, String program, StartupProbe probe)
             throws IOException, InterruptedException {
-        String path = host.moosefs().program(program).toString();
-        String configuration = host.etc(program + ".cfg").toString();
-        startUnlessRunning(host, new ProcessSelector.Named(program), probe, program, path, "-f", "-c", configuration);
+        String[] command = daemonCommand(host, launcher, program, host.etc(program + ".cfg"));
+        startUnlessRunning(host, new ProcessSelector.Named(program), probe, program, command);
+    }
+
+    private static String[] daemonCommand(Host host, List<String> launcher, String program, Path configuration) {
+        List<String> command = new ArrayList<>(launcher);
+        command.addAll(List.of(host.moosefs().program(program).toString(), "-f", "-c", configuration.toString()));
+        return command.toArray(String[]::new);
     }
 
     void mount(Host host) throws IOException, InterruptedException {
@@ -139,18 +141,23 @@ final class Daemons {
             }
             Mounts.detach(host.mountPoint());
         }
-        mount(host, host.mountPoint());
+        mount(host, host.mountPoint(), List.of(), List.of());
     }
 
-    /** Starts an mfsmount on the host and waits until the directory is mounted. */
-    void mount(Host host, Path directory, String... options) throws IOException, InterruptedException {
-        List<String> command =
-                new ArrayList<>(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
+    /**
+     * Starts an mfsmount on the host and waits until the directory is mounted.
+     *
+     * @param launcher the words that precede the program in its command
+     */
+    void mount(Host host, Path directory, List<String> launcher, List<String> options)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(launcher);
+        command.addAll(List.of(host.moosefs().program("mfsmount").toString(), directory.toString()));
         Path master = host.etc(HostFiles.MOUNT_HOST);
         command.addAll(
                 List.of("-f", "-H", Files.exists(master) ? Files.readString(master) : LabNetwork.VIRTUAL_IP, "-P"));
         command.add(Integer.toString(spec.ports().clients()));
-        command.addAll(List.of(options));
+        command.addAll(options);
         Path password = host.etc(HostFiles.MOUNT_PASSWORD);
         if (Files.exists(password)) {
             command.addAll(List.of("-o", "mfspassword=" + Files.readString(password)));

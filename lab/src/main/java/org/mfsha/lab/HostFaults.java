@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Injects a slow disk, a wrong wall clock or a faulty directory service into a host's daemons. Network namespaces share
@@ -90,11 +91,16 @@ public final class HostFaults {
 
     /** Returns the variable assignments for {@code env}, or an empty list if fault injection is not enabled. */
     static List<String> environment(Host host) {
+        return library(host)
+                .map(library -> List.of("LD_PRELOAD=" + library, "MFSHA_LAB_FAULTS=" + file(host)))
+                .orElse(List.of());
+    }
+
+    /** Returns the library that the host's daemons preload, if fault injection is enabled. */
+    static Optional<Path> library(Host host) {
         return Files.exists(file(host))
-                ? List.of(
-                        "LD_PRELOAD=" + LabNames.root().resolve("build/native/liblab-faults.so"),
-                        "MFSHA_LAB_FAULTS=" + file(host))
-                : List.of();
+                ? Optional.of(LabNames.root().resolve("build/native/liblab-faults.so"))
+                : Optional.empty();
     }
 
     private static void write(Host host, int position, long value) throws IOException {

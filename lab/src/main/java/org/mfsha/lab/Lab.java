@@ -324,7 +324,7 @@ public final class Lab implements AutoCloseable {
     public TemporaryMount mountTemporarily(String client, String... options) throws IOException, InterruptedException {
         Host host = host(client);
         Path directory = Files.createTempDirectory(host.directory(), "mnt");
-        daemons.mount(host, directory, options);
+        daemons.mount(host, directory, List.of(), List.of(options));
         return new TemporaryMount(directory);
     }
 

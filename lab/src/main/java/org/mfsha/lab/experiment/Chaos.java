@@ -23,8 +23,11 @@ import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.Layout;
+import org.mfsha.lab.SlowPeers;
+import org.mfsha.lab.SlowPeers.Activity;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.experiment.Schedule.Round;
+import org.mfsha.lab.load.ModelWorkload;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -79,6 +82,13 @@ public final class Chaos extends Experiment {
             description = "the control: crash and restart a plain mfsmaster, and only count the harm")
     private boolean plain;
 
+    @Option(
+            names = "--slow",
+            split = ",",
+            arity = "0..1",
+            description = "activities to slow, or none: ${COMPLETION-CANDIDATES} (default: chosen by the seed)")
+    private Set<Activity> slow;
+
     /** Runs the chaos test and exits. */
     public static void main(String[] arguments) {
         run(new CommandLine(new Chaos()), arguments);
@@ -122,6 +132,8 @@ public final class Chaos extends Experiment {
         if (!plain) {
             print("The seed selects the host profile %s and the file system %s.", profile, fileSystem(effectiveSeed));
         }
+        Set<Activity> slowed = slow == null ? SlowPeers.random(effectiveSeed) : slow;
+        print("These activities of MooseFS are slowed: %s.", slowed.isEmpty() ? "none" : slowed);
         LabSpec spec = nextCluster()
                 .withHosts(
                         layout.candidates(),
@@ -141,6 +153,7 @@ public final class Chaos extends Experiment {
                         site.get().prepare(lab);
                     }
                     prepare(lab, effectiveSeed, synchronous, external);
+                    SlowPeers.set(lab, slowed);
                 },
                 output().resolve("logs"),
                 lab -> {
@@ -155,6 +168,7 @@ public final class Chaos extends Experiment {
                             results.add(result);
                             printResult(formatElapsed(startNanos), result);
                         });
+                        SlowPeers.requireDelays(lab, slowed);
                         if (emulated != null) {
                             emulated.awaitConnected(Duration.ofMillis(OutageBounds.STEADY_STATE_MILLIS));
                         }
@@ -173,6 +187,9 @@ public final class Chaos extends Experiment {
                 totals.getOrDefault("counter_reads", 0),
                 totals.getOrDefault("corrected_stale_reads", 0),
                 totals.getOrDefault("lasting_stale_reads", 0));
+        print(
+                "Results compared with a model: %s",
+                ModelWorkload.Report.summarize(name -> totals.getOrDefault(name, 0)));
         int status;
         if (plain) {
             writeJson(output().resolve("summary.json"), totals);
@@ -187,7 +204,10 @@ public final class Chaos extends Experiment {
                 + (plain ? " --plain" : "")
                 + (chunkservers == 2 ? "" : " --chunkservers " + chunkservers)
                 + (mounts == 0 ? "" : " --mounts " + mounts)
-                + (files == 0 ? "" : " --files " + files);
+                + (files == 0 ? "" : " --files " + files)
+                + (slow == null
+                        ? ""
+                        : " --slow " + slow.stream().map(Activity::name).collect(Collectors.joining(",")));
         print("%s", reproductionCommand(effectiveSeed, minutes, layout, kinds, synchronous, options));
         return status;
     }
@@ -196,6 +216,7 @@ public final class Chaos extends Experiment {
     static void prepare(Lab lab, long seed, String synchronous, boolean external)
             throws IOException, InterruptedException {
         HostFaults.enable(lab);
+        SlowPeers.set(lab, SlowPeers.random(seed));
         if (!lab.spec().bare()) { // A plain mfsmaster never syncs its changelog, so a real power cut would be unfair.
             fileSystem(seed).assign(lab);
         }

@@ -15,7 +15,7 @@ import org.mfsha.lab.experiment.Observation.SlowOperation;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
-import org.mfsha.lab.load.CounterLoad.StaleRead;
+import org.mfsha.lab.load.Finding;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
@@ -111,8 +111,11 @@ final class InvariantChecker {
                 lost -> isPermittedLoss(lost, observation));
         observation.damagedChunks().forEach(chunk -> violations.add(new Violation(Rule.CHUNKS_ARE_INTACT, chunk)));
         observation.counterReads().lasting().stream()
-                .filter(read -> !isPermitted(read, observation))
+                .filter(read -> !mayStayStale(read.host().equals(RemoteJobs.HOST), read.cachedNanos(), observation))
                 .forEach(read -> violations.add(new Violation(Rule.NO_STALE_READS, read.toString())));
+        observation.models().violations().stream()
+                .filter(finding -> !isPermitted(finding, observation))
+                .forEach(finding -> violations.add(new Violation(Rule.RESULTS_MATCH_MODEL, finding.toString())));
         return violations;
     }
 
@@ -205,12 +208,22 @@ final class InvariantChecker {
     /**
      * A mount misses invalidations if it reconnects without a takeover, as with plain MooseFS. A takeover that may have
      * lost entries may also have lost the lock or the write.
+     *
+     * @param isRemote whether the mount is on the client that faults cut off
      */
-    private static boolean isPermitted(StaleRead read, Observation observation) {
-        boolean stayedConnected =
-                OutageBounds.cutMillis(observation.faults()) > 0 && !read.host().equals(RemoteJobs.HOST);
-        return (!stayedConnected && mayBypassRecovery(read.cachedNanos(), observation))
+    private static boolean mayStayStale(boolean isRemote, long cachedNanos, Observation observation) {
+        boolean stayedConnected = OutageBounds.cutMillis(observation.faults()) > 0 && !isRemote;
+        return (!stayedConnected && mayBypassRecovery(cachedNanos, observation))
                 || observation.leaderHistory().takeovers().stream().anyMatch(takeover -> !takeover.hasAllAcked());
+    }
+
+    /** A lost change explains any later result in its file. A shared file also has the rule of the counters. */
+    private static boolean isPermitted(Finding finding, Observation observation) {
+        Anomaly wrong = finding.anomaly();
+        long cachedNanos = wrong.acknowledgedNanos() - wrong.writtenNanos();
+        return isPermittedLoss(wrong, observation)
+                || (finding.kind() == Finding.Kind.LASTING_SHARED_READS
+                        && mayStayStale(false, cachedNanos, observation));
     }
 
     /** Returns whether a mount that has waited for this time may have reconnected to the same mfsmaster. */

@@ -10,15 +10,17 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
+import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 
-/** Runs a slow data load and an unrelated job through a mount on a candidate. Not thread-safe. */
+/** Runs a slow data load, an unrelated job and a {@link ModelWorkload} on a candidate. Not thread-safe. */
 final class LocalClient implements AutoCloseable {
     private static final ProcessSelector MFSMOUNT = new ProcessSelector.Named("mfsmount");
     private static final Duration OPERATION_INTERVAL = Duration.ofMillis(100);
     private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
     private static final int PROGRESS_OPERATIONS = 5;
+    private static final int PRIVATE_FILES = 4;
 
     private final Lab lab;
     private final String host;
@@ -26,6 +28,7 @@ final class LocalClient implements AutoCloseable {
     private final Consumer<Completion> history;
     private Lab.TemporaryMount mount;
     private Workload workload;
+    private ModelWorkload models;
     private int mountCount;
 
     LocalClient(Lab lab, String host, long seed, Consumer<Completion> history)
@@ -41,7 +44,20 @@ final class LocalClient implements AutoCloseable {
         long startNanos = System.nanoTime();
         mount = lab.mountTemporarily(host);
         workload = Workload.dataOnly(lab, mount.path(), host + "." + ++mountCount, seed, OPERATION_INTERVAL, history);
+        models = new ModelWorkload(
+                lab,
+                List.of(host),
+                host + "." + mountCount,
+                PRIVATE_FILES,
+                seed + (host + mountCount).hashCode(),
+                history);
         workload.awaitProgress(startNanos, PROGRESS_OPERATIONS, HUNG_OPERATION_TIMEOUT);
+    }
+
+    /** Returns the results of the jobs that have a model. Call this before {@link #verify}, with the same argument. */
+    ModelWorkload.Report compareWithModels(boolean hostKilled)
+            throws IOException, InterruptedException, TimeoutException {
+        return hostKilled ? models.takeUnverified() : models.verify(HUNG_OPERATION_TIMEOUT);
     }
 
     /**
@@ -60,7 +76,7 @@ final class LocalClient implements AutoCloseable {
                 HUNG_OPERATION_TIMEOUT.plusMinutes(1),
                 () -> workload.verify(HUNG_OPERATION_TIMEOUT));
         if (hostKilled) {
-            workload.close();
+            close();
             mount.close();
             start();
         } else {
@@ -69,9 +85,10 @@ final class LocalClient implements AutoCloseable {
         return missing;
     }
 
-    /** Stops the load. The mount is removed with the lab. */
+    /** Stops the loads. The mount of the data load is removed with the lab. */
     @Override
-    public void close() {
+    public void close() throws IOException {
         workload.close();
+        models.close();
     }
 }

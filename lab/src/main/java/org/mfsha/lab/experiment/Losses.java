@@ -129,7 +129,7 @@ public final class Losses extends Experiment {
                 while (results.size() < end) {
                     FaultKind kind = plan.get(results.size());
                     results.add(runRound(lab, results.size() + 1, kind, workloads));
-                    log.takeover(results.size(), kind, results.getLast());
+                    log.takeover(results.size(), kind.label(), results.getLast());
                     writeJson(output().resolve("summary.json"), summary().toJson());
                     double secondsPerFault = (System.nanoTime() - startNanos) / 1e9 / results.size();
                     String remaining = formatDuration(secondsPerFault * (plan.size() - results.size()));

@@ -10,6 +10,7 @@ import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.Workload;
 
 /**
@@ -24,6 +25,7 @@ import org.mfsha.lab.load.Workload;
  * @param missing the acknowledged operations that were lost
  * @param lockViolations the locks that were granted to a client while another client held them
  * @param counterReads the reads of the counters since the previous round
+ * @param models the results of the jobs that have a model, since the previous round
  * @param damagedChunks the chunks whose copies on the disks are missing or differ
  * @param jobs the errors and delays on all mounts since the previous round
  * @param refusals the messages of the errors that the takeover history names as refusals of possibly resent requests
@@ -38,6 +40,7 @@ record Observation(
         List<Anomaly> missing,
         List<Anomaly> lockViolations,
         CounterLoad.Reads counterReads,
+        ModelWorkload.Report models,
         List<String> damagedChunks,
         Jobs jobs,
         List<String> refusals,
@@ -137,6 +140,7 @@ record Observation(
                 .with(
                         "lasting_stale_reads",
                         counterReads.lasting().stream().map(Object::toString).toList())
+                .with(models)
                 .with("damaged_chunks", damagedChunks)
                 .with("slowest_by_job_ms", jobs.slowestMillis())
                 .with("worst_operation_ms", jobs.slowestMillis(""))

@@ -36,6 +36,7 @@ import org.mfsha.lab.load.CounterLoad;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.load.FileOperation.Kind;
 import org.mfsha.lab.load.LockContentionLoad;
+import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.watch.SplitBrainMonitor;
@@ -53,6 +54,7 @@ final class Observer implements AutoCloseable {
 
     private static final int WARM_UP_OPERATIONS = 100;
     private static final int PROGRESS_OPERATIONS = 30;
+    private static final int PRIVATE_FILES = 8;
     private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration HUNG_OPERATION_TIMEOUT = Duration.ofMillis(OutageBounds.HUNG_OPERATION_MILLIS);
@@ -77,6 +79,7 @@ final class Observer implements AutoCloseable {
     private final Workload workload;
     private final LockContentionLoad locks;
     private final CounterLoad counters;
+    private final ModelWorkload models;
     private final Map<String, LocalClient> localClients = new TreeMap<>();
     private final JobRecorder jobs = new JobRecorder();
     private final Consumer<Completion> recorders;
@@ -105,6 +108,7 @@ final class Observer implements AutoCloseable {
             counterMounts.put(client.name(), mount.path());
         }
         counters = new CounterLoad(counterMounts, COUNTER_JOB, MAX_COUNTER_PAUSE, recorders);
+        models = new ModelWorkload(lab, List.of("client1", "client2"), NAME, PRIVATE_FILES, seed, recorders);
         for (Host host : lab.hosts(HostKind.CANDIDATE)) {
             localClients.put(host.name(), new LocalClient(lab, host.name(), seed, recorders));
         }
@@ -154,8 +158,12 @@ final class Observer implements AutoCloseable {
         }
         List<SlowOperation> slowOperations =
                 faults.stream().anyMatch(OutageBounds::mayOrphanChunkLock) ? slowDataOperations(start) : List.of();
+        // These jobs have continued during the other checks, while their slowed mounts caught up with the fault.
+        ModelWorkload.Report modelReport = models.verify(HUNG_OPERATION_TIMEOUT);
         for (Map.Entry<String, LocalClient> client : localClients.entrySet()) {
-            missing.addAll(client.getValue().verify(killedHosts.contains(client.getKey())));
+            boolean killed = killedHosts.contains(client.getKey());
+            modelReport = modelReport.plus(client.getValue().compareWithModels(killed));
+            missing.addAll(client.getValue().verify(killed));
         }
         CounterLoad.Reads counterReads = counters.awaitReads(end, HUNG_OPERATION_TIMEOUT);
         killedHosts.forEach(jobs::discard);
@@ -171,6 +179,7 @@ final class Observer implements AutoCloseable {
                 missing,
                 locks.takeViolations(),
                 counterReads,
+                modelReport,
                 damagedChunks,
                 applications,
                 refusals,
@@ -313,7 +322,10 @@ final class Observer implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        localClients.values().forEach(LocalClient::close);
+        for (LocalClient client : localClients.values()) {
+            client.close();
+        }
+        models.close();
         locks.close();
         counters.close();
         workload.close();

@@ -11,6 +11,7 @@ import org.mfsha.lab.load.Anomaly;
 import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.FileOperation;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.VerificationOutcome;
 
 /**
@@ -110,6 +111,12 @@ final class RoundResult {
     /** Adds the counts of appended lines. */
     RoundResult with(AppendCounts lines) {
         metrics.putAll(lines.toJson());
+        return this;
+    }
+
+    /** Adds the findings of the jobs that have a model. */
+    RoundResult with(ModelWorkload.Report report) {
+        metrics.putAll(report.toJson());
         return this;
     }
 

@@ -14,8 +14,8 @@ import org.mfsha.lab.load.ErrnoNames;
 import tools.jackson.jr.ob.JSON;
 
 /**
- * Writes the raw data of {@link Losses} as JSON Lines. Each record is appended when it is known, so the file of an
- * interrupted run is valid. Not thread-safe.
+ * Writes the raw data of {@link Losses} and {@link WrongReads} as JSON Lines. Each record is appended when it is known,
+ * so the file of an interrupted run is valid. Not thread-safe.
  */
 final class TakeoverLog {
     private final Path file;
@@ -31,10 +31,10 @@ final class TakeoverLog {
     /**
      * Appends the metrics of a takeover. Lists are reduced to their lengths; {@code summary.json} has their elements.
      */
-    void takeover(int number, FaultKind kind, RoundResult result) throws IOException {
+    void takeover(int number, String kind, RoundResult result) throws IOException {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("number", number);
-        fields.put("kind", kind.label());
+        fields.put("kind", kind);
         result.metrics().forEach((name, value) -> {
             if (!(value instanceof Collection<?> list)) {
                 fields.put(name, value);

@@ -10,6 +10,7 @@ record Violation(Rule rule, String detail) {
         OPERATIONS_COMPLETE("operation that has not ended"),
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
         NO_STALE_READS("lasting stale read under a lock"),
+        RESULTS_MATCH_MODEL("result that differs from the model"),
         IDS_ARE_UNIQUE("inode number issued twice"),
         COPIES_MATCH_DISKS("chunk copy that is missing on the disks"),
         CHUNKS_ARE_INTACT("damaged chunk"),

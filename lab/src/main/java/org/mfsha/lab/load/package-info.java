@@ -14,6 +14,10 @@
  * storage classes and the trash, and {@code UnrelatedLoad} shows whether a whole mount is blocked.
  * {@code CounterLoad} shows whether a mount reads old data from its cache under a lock.
  *
+ * <p>A {@link org.mfsha.lab.load.ModelWorkload} looks for defects that are not yet known. Its {@code ModelLoad}
+ * runs one thread for each {@code Subject}: an {@code FsxFile} with its {@code FileModel}, or an
+ * {@code SqliteDatabase}. Each result that differs from the model is a {@link org.mfsha.lab.load.Finding}.
+ *
  * <p>Repeated operations: if the master fails after executing a request but before its reply arrives, mfsmount resends
  * the request to the next master (mfsclient/mastercomm.c, 3.0.117). A non-idempotent operation then reports EEXIST or
  * ENOENT although it succeeded. The loads can detect this case because they use unique names. If the operation has

@@ -24,7 +24,9 @@ import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.CounterLoad.Reads;
 import org.mfsha.lab.load.CounterLoad.StaleRead;
 import org.mfsha.lab.load.FileOperation;
+import org.mfsha.lab.load.Finding;
 import org.mfsha.lab.load.LoadStats;
+import org.mfsha.lab.load.ModelWorkload;
 
 class InvariantCheckerTest {
     private static final long SECOND = 1_000_000_000;
@@ -503,6 +505,45 @@ class InvariantCheckerTest {
                 new Completion(write, 0, seconds * SECOND, Completion.Outcome.ACKNOWLEDGED, ""), hasOrphanedLock);
     }
 
+    @Test
+    void permitsWrongReadOfPrivateFileOnlyIfTakeoverMayHaveLostItsChanges() {
+        scenario.findings = List.of(finding(Finding.Kind.WRONG_READS));
+        assertThat(violations(FaultKind.LINK_CUT)).isEmpty();
+        assertThat(violations(FaultKind.SWITCHOVER)).containsExactly(Rule.RESULTS_MATCH_MODEL);
+
+        scenario.lostPaths = Set.of("another");
+        assertThat(violations(FaultKind.LINK_CUT)).containsExactly(Rule.RESULTS_MATCH_MODEL);
+
+        scenario.takeovers = List.of(takeover(true));
+        assertThat(violations(FaultKind.HOST_LOST)).containsExactly(Rule.RESULTS_MATCH_MODEL);
+        assertThat(violations(FaultKind.ADDRESS_STOLEN)).containsExactly(Rule.RESULTS_MATCH_MODEL);
+    }
+
+    @Test
+    void permitsLastingReadOfSharedFileOnlyIfMountMayHaveMissedTheRecovery() {
+        scenario.takeovers = List.of(takeover(true));
+        scenario.findings = List.of(finding(Finding.Kind.LASTING_SHARED_READS));
+
+        assertThat(violations(FaultKind.SWITCHOVER)).containsExactly(Rule.RESULTS_MATCH_MODEL);
+        assertThat(violations(FaultKind.ADDRESS_STOLEN)).isEmpty();
+    }
+
+    @Test
+    void onlyCountsFindingsThatPlainMooseFsHasToo() {
+        scenario.takeovers = List.of(takeover(true));
+        scenario.findings =
+                List.of(finding(Finding.Kind.CORRECTED_SHARED_READS), finding(Finding.Kind.LASTING_RESIZED_READS));
+
+        assertThat(violations(FaultKind.SWITCHOVER)).isEmpty();
+        RoundResult result = scenario.observe(FaultKind.SWITCHOVER).result(List.of(), "", List.of());
+        assertThat(result.number("lasting_resized_reads")).isEqualTo(1);
+    }
+
+    private static Finding finding(Finding.Kind kind) {
+        FileOperation read = FileOperation.on(FileOperation.Kind.READ, "f");
+        return new Finding(kind, new Anomaly(read, FAULT_START - 5 * SECOND, FAULT_END + 5 * SECOND, "zeros"));
+    }
+
     private List<Rule> violations(FaultKind kind) {
         return InvariantChecker.violations(scenario.observe(kind), 0, false).stream()
                 .map(Violation::rule)
@@ -537,6 +578,7 @@ class InvariantCheckerTest {
         private List<Anomaly> missing = List.of();
         private List<Anomaly> lockViolations = List.of();
         private Reads counterReads = new Reads(0, 0, List.of());
+        private List<Finding> findings = List.of();
         private List<String> concurrentMasters = List.of();
         private String leader = "m2";
         private List<String> leaders = List.of("m1", "m2");
@@ -569,6 +611,7 @@ class InvariantCheckerTest {
                     missing,
                     lockViolations,
                     counterReads,
+                    new ModelWorkload.Report(1, findings),
                     damagedChunks,
                     new Jobs(
                             Stream.concat(errors.stream().map(InvariantCheckerTest::failure), falseErrors.stream())

@@ -94,7 +94,7 @@ class LossesTest {
         RoundResult result =
                 result(FaultKind.SWITCHOVER, errors, List.of(), List.of()).with(new AppendCounts(70, 3, 2, 0, 0, 0, 1));
 
-        new TakeoverLog(file, Map.of("planned", 300)).takeover(1, FaultKind.SWITCHOVER, result);
+        new TakeoverLog(file, Map.of("planned", 300)).takeover(1, FaultKind.SWITCHOVER.label(), result);
 
         List<String> records = Files.readAllLines(file);
         assertThat(records).hasSize(2);
