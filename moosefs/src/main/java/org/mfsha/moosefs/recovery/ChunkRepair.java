@@ -35,7 +35,7 @@ import org.mfsha.moosefs.wire.Packet;
  * <ul>
  *   <li>Each of its chunks was created empty, and no write to it has ended. While a chunkserver is absent, the
  *       requesting session must also be the only one that could have written it.
- *   <li>No write to the file ends between the query of its chunks and the reply to the REPAIR ({@link #delaysEnd}).
+ *   <li>No write to the file has ended since the takeover, and none ends before the reply ({@link #delaysEnd}).
  * </ul>
  *
  * <p>The write then creates its chunk again. The proxy never repairs a version, because that chunk has data.
@@ -116,8 +116,11 @@ final class ChunkRepair {
     private final Set<Slot> requestedAgain = new HashSet<>();
     private final Map<Request, Diagnosis> refused = new HashMap<>();
 
-    /** The number of requests for which {@link #isQuerying} is true. */
-    private final Map<Long, Integer> queriesByInode = new HashMap<>();
+    /** The files that have an empty chunk, and to which no write has ended since the takeover. */
+    private final Set<Long> unwrittenFiles = new HashSet<>();
+
+    /** The number of unanswered REPAIR requests, by inode. */
+    private final Map<Long, Integer> repairs = new HashMap<>();
 
     private Optional<Long> firstQueryAt = Optional.empty();
 
@@ -131,12 +134,14 @@ final class ChunkRepair {
         inherited.writes().stream()
                 .filter(InheritedState.OpenWrite::empty)
                 .forEach(write -> emptyChunks.put(new Slot(write.inode(), write.index()), write.chunkId()));
+        emptyChunks.keySet().forEach(slot -> unwrittenFiles.add(slot.inode()));
     }
 
     /** Records the arrival of a request. One that continues or ends a write shows that its chunk was created. */
     void requested(Request request) {
         if (request.type == Messages.WRITE_CHUNK_END) {
             emptyChunks.values().remove(Messages.endedChunk(request.packet));
+            unwrittenFiles.remove(Messages.inode(request.packet));
         } else if (request.continuesWrite()) {
             emptyChunks.remove(request.slot.orElseThrow());
         } else if (request.type == Messages.WRITE_CHUNK) {
@@ -174,13 +179,13 @@ final class ChunkRepair {
         return diagnosis != null && diagnosis.step != Step.NONE && diagnosis.step != Step.RULED_OUT;
     }
 
-    /** Returns whether the end of a write must wait, because a REPAIR of its file may be on its way. */
+    /** Returns whether the end of a write must wait for a REPAIR of its file. No further one is sent after that end. */
     boolean delaysEnd(Request end) {
-        return queriesByInode.containsKey(Messages.inode(end.packet));
+        return repairs.containsKey(Messages.inode(end.packet));
     }
 
-    private void queryEnded(Request request) {
-        queriesByInode.computeIfPresent(Messages.inode(request.packet), (_, count) -> count > 1 ? count - 1 : null);
+    private void repairEnded(Request request) {
+        repairs.computeIfPresent(Messages.inode(request.packet), (_, count) -> count > 1 ? count - 1 : null);
     }
 
     /**
@@ -191,7 +196,6 @@ final class ChunkRepair {
         Diagnosis diagnosis = requireNonNull(refused.get(request));
         Step answered = diagnosis.step;
         diagnosis.step = Step.NONE;
-        queryEnded(request);
         Slot slot = request.slot.orElseThrow();
         int length = reply.payload().length;
         switch (answered) {
@@ -213,6 +217,7 @@ final class ChunkRepair {
                 eraseIfSafe(request, diagnosis);
             }
             case REPAIR -> {
+                repairEnded(request);
                 // mfsmaster itself never erases an empty chunk within the file, so the request gets its error now.
                 if (Messages.status(reply) != Messages.OK && emptyChunks.containsKey(slot)) {
                     diagnosis.step = Step.RULED_OUT;
@@ -260,7 +265,9 @@ final class ChunkRepair {
                         && diagnosis.allRequested
                         && !inheritedLocks.affects(inode)
                         && inherited.openers(inode).limit(2).toList().equals(List.of(request.session())));
-        if (unwritten && diagnosis.unexplained == 0 && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
+        boolean hasNoData = unwritten && diagnosis.unexplained == 0 && unwrittenFiles.contains(inode);
+        // The master would refuse the REPAIR of a read-only session, which must not be able to delay a write.
+        if (hasNoData && !request.client.isReadOnly() && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
             repair(request, diagnosis.majorVersion == 4); // MooseFS 3 has no flags, and always erases.
         }
     }
@@ -277,6 +284,7 @@ final class ChunkRepair {
             var payload = ByteBuffer.allocate(fields.length + 1).put(fields).put((byte) 1);
             repair = new Packet(Messages.REPAIR, payload.array());
         }
+        repairs.merge(inode, 1, Integer::sum);
         send(request, Step.REPAIR, repair);
     }
 
@@ -298,16 +306,15 @@ final class ChunkRepair {
 
     private void send(Request request, Step step, Packet query) {
         requireNonNull(refused.get(request)).step = step;
-        queriesByInode.merge(Messages.inode(request.packet), 1, Integer::sum);
         request.send(query);
     }
 
     /** Forgets a request that has been answered or abandoned. */
     void remove(Request request) {
-        if (isQuerying(request)) {
-            queryEnded(request);
+        Diagnosis diagnosis = refused.remove(request);
+        if (diagnosis != null && diagnosis.step == Step.REPAIR) {
+            repairEnded(request);
         }
-        refused.remove(request);
     }
 
     /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */

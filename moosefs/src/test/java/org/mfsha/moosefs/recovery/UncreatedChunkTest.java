@@ -162,6 +162,18 @@ final class UncreatedChunkTest {
     }
 
     @Test
+    void endOfAWriteDuringTheQueriesDoesNotWaitAndPreventsTheRepair() {
+        inherit(2, true, true, Set.of(1L));
+        refuseWrite(CHUNK_LOST, 4, 2, 0, CHUNK);
+        mount.assertMasterReceived(packet(440, FILE, 1));
+
+        scenario.new Mount(2).assertForwarded(ClientPackets.writeEnd(1, FILE, CHUNK + 2));
+        mount.masterSends(copies(CHUNK + 1, 0));
+
+        assertErased(false);
+    }
+
+    @Test
     void keepsChunkWhoseWriteHasEnded() {
         inherit(1, true, true, Set.of(1L));
         mount.assertForwarded(ClientPackets.writeEnd(2, FILE, CHUNK));
