@@ -1,4 +1,5 @@
 """Generates the Markdown between each `<!-- NAME -->` and `<!-- end -->` of a document."""
+import json
 from collections import Counter
 from statistics import median
 
@@ -157,6 +158,29 @@ def late_mounts(data):
             waits = [mount["wait_ms"] for mount in same]
             rows.append([label, f"{cut} s", *stale_reads(same), f"{seconds(median(waits))} ({seconds(max(waits))})"])
     return table(["cluster", "cut", "reads", "stale for a moment", "still stale after 2 s", "wait, seconds"], rows)
+
+
+def wrong_reads(data):
+    """Adds up the runs of `make wrong-reads`, which are stored as wrong-reads/COMMIT/takeovers-SEED.jsonl."""
+    groups = {}
+    for file in sorted((data.docs / "benchmarks/wrong-reads").glob("*/*.jsonl")):
+        settings, *records = (json.loads(line) for line in file.read_text().splitlines())
+        system = "plain MooseFS" if settings["plain"] else f"commit {file.parent.name}"
+        groups.setdefault((system, settings["moosefs"]), []).extend(r for r in records if r["record"] == "takeover")
+    if not groups:
+        raise NoData
+    rows = []
+    for (system, version), takeovers in sorted(groups.items()):
+        kinds = Counter(each["kind"] for each in takeovers)
+        wrong = sum(each["wrong_reads"] + each["wrong_databases"] + each["wrong_stored_files"] > 0 for each in takeovers)
+        totals = (f"{sum(each[name] for each in takeovers):,}" for name in ("lasting_shared_reads", "errors", "comparisons"))
+        counts = ", ".join(str(kinds[kind]) for kind in ("SWITCHOVER", "CRASH", "CUT"))
+        rows.append([system, version, counts, f"{wrong} of {len(takeovers)}", *totals])
+    headers = [
+        "cluster", "MooseFS", "switchovers, crashes, cuts", "with wrong data", "lasting stale reads of a shared file",
+        "errors", "comparisons",
+    ]
+    return table(headers, rows)
 
 
 def limits(data):
@@ -352,7 +376,7 @@ SECTIONS = {
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
     "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
-    "handover": handover, "late mounts": late_mounts,
+    "handover": handover, "late mounts": late_mounts, "wrong reads": wrong_reads,
     "reading": lambda data: applications(data, "reading-1ms"),
     "reading with a distant standby": lambda data: applications(data, "reading-standby-10ms"),
 }

@@ -384,6 +384,21 @@ class ReportIT {
     }
 
     @Test
+    void wrongReadsAddUpAcrossTheRunsOfACommit() throws Exception {
+        Files.writeString(readme, "<!-- wrong reads -->\n<!-- end -->\n");
+        Path runs = Files.createDirectories(tree.resolve("docs/benchmarks/wrong-reads/abcdef01"));
+        String run = """
+                {"record": "settings", "moosefs": "4.59.2", "plain": false}
+                {"record": "takeover", "kind": "%s", "wrong_reads": 0, "wrong_databases": %d, \
+                "wrong_stored_files": 0, "lasting_shared_reads": 1, "errors": 2, "comparisons": 600}
+                """;
+        Files.writeString(runs.resolve("takeovers-1.jsonl"), run.formatted("CUT", 3));
+        Files.writeString(runs.resolve("takeovers-2.jsonl"), run.formatted("SWITCHOVER", 0));
+
+        assertThat(report()).contains("| commit abcdef01 | 4.59.2 | 1, 0, 1 | 1 of 2 | 2 | 4 | 1,200 |");
+    }
+
+    @Test
     void handoverIsComparedWithTheBaseline() throws Exception {
         Files.writeString(readme, "<!-- handover -->\n<!-- end -->\n");
         String system = "{'all_back_ms': 2000, 'direct_ms': %d, 'connections': %d, 'slowest_ms': {'job': 1000}, "
