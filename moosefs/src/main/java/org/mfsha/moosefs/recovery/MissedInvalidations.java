@@ -3,6 +3,7 @@ package org.mfsha.moosefs.recovery;
 import static java.util.Objects.requireNonNull;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +20,10 @@ import org.mfsha.moosefs.wire.Packet;
  * connected (matoclserv.c, matoclserv_fuse_chunk_has_changed). A mount keeps its page cache across a reconnection, so
  * it would go on reading old data, even under a file lock. Each reconnecting session therefore gets an invalidation for
  * every chunk of its open files that was written around the takeover.
+ *
+ * <p>The exception is a file that no other session can have written, because a mount opens a file in the master before
+ * it writes (mfs_fuse.c, mfs_write; 3.0.117 and 4.59.2). A needless invalidation would delay the mount's other ones,
+ * and can make a read of a hole wait ({@link Messages#withLocationOfHole}).
  */
 final class MissedInvalidations {
     private static final int CAPACITY = 16_384;
@@ -29,22 +34,36 @@ final class MissedInvalidations {
     private final LinkedHashMap<Slot, Long> chunks = new LinkedHashMap<>();
 
     private final Map<Long, Set<Slot>> slotsByInode = new HashMap<>();
+
+    /** The files in the list that a session may have changed which did not have them open at the takeover. */
+    private final Set<Long> changedByOthers = new HashSet<>();
+
     private boolean overflowed;
 
     MissedInvalidations(InheritedState inherited) {
         this.inherited = inherited;
-        inherited.recentWrites().forEach(write -> add(new Slot(write.inode(), write.index()), write.chunkId()));
+        for (InheritedState.RecentWrite write : inherited.recentWrites()) {
+            add(new Slot(write.inode(), write.index()), write.chunkId());
+            if (!write.writerHasFileOpen()) {
+                changedByOthers.add(write.inode());
+            }
+        }
     }
 
     /** Records a write that was granted through the proxy. */
     void written(long session, Slot slot, long chunkId) {
-        if (chunks.containsKey(slot) || hasOtherOpener(session, slot)) {
+        if (chunks.containsKey(slot) || hasOtherOpener(session, slot.inode())) {
             add(slot, chunkId);
+            if (!inherited.isOpen(session, slot.inode())) {
+                changedByOthers.add(slot.inode());
+            }
             if (chunks.size() > CAPACITY) {
                 overflowed = true;
                 Slot oldest = chunks.pollFirstEntry().getKey();
                 requireNonNull(slotsByInode.get(oldest.inode())).remove(oldest);
-                slotsByInode.remove(oldest.inode(), Set.of());
+                if (slotsByInode.remove(oldest.inode(), Set.of())) {
+                    changedByOthers.remove(oldest.inode());
+                }
             }
         }
     }
@@ -88,11 +107,12 @@ final class MissedInvalidations {
     List<Slot> of(long session) {
         return inherited
                 .cachedBy(session, slotsByInode.keySet())
+                .filter(inode -> changedByOthers.contains(inode) || hasOtherOpener(session, inode))
                 .flatMap(inode -> requireNonNull(slotsByInode.get(inode)).stream())
                 .toList();
     }
 
-    private boolean hasOtherOpener(long session, Slot slot) {
-        return inherited.readersOf(slot.inode()).anyMatch(opener -> opener != session);
+    private boolean hasOtherOpener(long session, long inode) {
+        return inherited.readersOf(inode).anyMatch(opener -> opener != session);
     }
 }

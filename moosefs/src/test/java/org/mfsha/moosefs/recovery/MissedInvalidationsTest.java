@@ -28,6 +28,35 @@ final class MissedInvalidationsTest {
         return new InheritedState(List.of(), recent, Set.of(1L, 2L), openers, Map.of(), RecentChanges.NONE, Map.of());
     }
 
+    private static MissedInvalidations afterWriteTo(boolean writerHasFileOpen, Set<Long> openers) {
+        return new MissedInvalidations(new InheritedState(
+                List.of(),
+                List.of(new RecentWrite(CHUNK, FILE, 0, writerHasFileOpen)),
+                Set.of(1L, 2L),
+                new Scenario.Openers(Map.of((long) FILE, openers)),
+                Map.of(),
+                RecentChanges.NONE,
+                Map.of()));
+    }
+
+    @Test
+    void leavesOutAFileOnlyIfNoOtherSessionCanHaveWrittenIt() {
+        assertThat(afterWriteTo(true, Set.of(1L)).of(1)).isEmpty();
+        assertThat(afterWriteTo(false, Set.of(1L)).of(1)).containsExactly(new Slot(FILE, 0));
+        assertThat(afterWriteTo(true, Set.of(1L, 2L)).of(1)).containsExactly(new Slot(FILE, 0));
+    }
+
+    @Test
+    void includesAFileThatAnotherSessionHasOpenedAndWrittenSinceTheTakeover() {
+        MissedInvalidations invalidations = afterWriteTo(true, Set.of(1L));
+        invalidations.written(1, new Slot(FILE, 0), CHUNK);
+        assertThat(invalidations.of(1)).isEmpty();
+
+        invalidations.written(2, new Slot(FILE, 1), CHUNK + 1);
+
+        assertThat(invalidations.of(1)).contains(new Slot(FILE, 1));
+    }
+
     @Test
     void isIncompleteOnlyWhenAWriteHasBeenDropped() {
         var invalidations = new MissedInvalidations(withRecentWrites(0));

@@ -270,7 +270,30 @@ class TakeoverEntriesTest {
                 "995|ACCESS(6)");
 
         assertThat(planWithProxy(planner).inherited().recentWrites())
-                .containsExactly(new InheritedState.RecentWrite(72, 5, 1), new InheritedState.RecentWrite(73, 6, 0));
+                .containsExactly(
+                        new InheritedState.RecentWrite(72, 5, 1, true), new InheritedState.RecentWrite(73, 6, 0, true));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            990|RELEASE(2,5); false
+            990|SESDEL(2); false
+            990|RELEASE(2,6); true
+            990|SESDEL(3); true
+            950|RELEASE(2,5); true
+            """)
+    void writerOfARecentWriteMayHaveClosedTheFile(String entry, boolean writerHasFileOpen) throws Exception {
+        TakeoverEntries planner = plannerAfter(
+                Map.of(),
+                "940|ACQUIRE(1,5)",
+                "940|ACQUIRE(2,5)",
+                "940|ACQUIRE(2,6)",
+                "940|WRITE(5,0,1,1):71",
+                entry,
+                "995|ACCESS(6)");
+
+        assertThat(planWithProxy(planner).inherited().recentWrites())
+                .containsExactly(new InheritedState.RecentWrite(71, 5, 0, writerHasFileOpen));
     }
 
     @Test

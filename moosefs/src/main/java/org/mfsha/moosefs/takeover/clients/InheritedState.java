@@ -84,8 +84,16 @@ public final class InheritedState {
     /**
      * A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of
      * date.
+     *
+     * @param writerHasFileOpen whether no session has closed the file since. The changelog does not name the writer,
+     *     but it is then one of the {@link #readersOf} the file
      */
-    public record RecentWrite(long chunkId, long inode, long index) {
+    public record RecentWrite(long chunkId, long inode, long index, boolean writerHasFileOpen) {
+        /** Creates a write that any session may have made. */
+        public RecentWrite(long chunkId, long inode, long index) {
+            this(chunkId, inode, index, false);
+        }
+
         /**
          * Returns the first position that has no chunk after a truncation to {@code length} bytes. Its invalidation
          * also makes the kernel request the file's attributes again (mfs_fuse.c, mfs_inode_clear_cache). Sending the

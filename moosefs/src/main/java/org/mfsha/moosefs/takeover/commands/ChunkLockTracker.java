@@ -86,6 +86,7 @@ public final class ChunkLockTracker implements Tracker {
             .thenComparingLong(ChunkLock::chunkId));
 
     private final OpenInodes openInodes;
+    private final RecentCloses closes = new RecentCloses();
     private final ReservationDetector reservation = new ReservationDetector();
 
     /**
@@ -164,8 +165,16 @@ public final class ChunkLockTracker implements Tracker {
         }
         switch (entry.operation().onOpenFiles()) {
             case OPEN -> openInodes.open(entry.number(0), entry.number(1));
-            case CLOSE -> openInodes.close(entry.number(0), entry.number(1));
-            case CLOSE_ALL -> openInodes.removeSession(entry.number(0));
+            case CLOSE -> {
+                openInodes.close(entry.number(0), entry.number(1));
+                closes.closed(entry.number(1), entry.timestampSeconds());
+            }
+            case CLOSE_ALL -> {
+                if (openInodes.hasFiles(entry.number(0))) {
+                    closes.closedUnknownFiles(entry.timestampSeconds());
+                }
+                openInodes.removeSession(entry.number(0));
+            }
             case NONE, FLOCK, POSIX_LOCK -> {}
         }
         lastLength = entry.operation().onChunks() == OnChunks.SET_LENGTH ? entry.number(1) : 0;
@@ -220,7 +229,13 @@ public final class ChunkLockTracker implements Tracker {
                 .map(Map.Entry::getKey);
         Stream<RecentWrite> open =
                 locks.values().stream().filter(lock -> lock.inode() != 0).map(ChunkLockTracker::recentWrite);
-        return Stream.concat(ended, open).toList();
+        return Stream.concat(ended, open)
+                .map(write -> new RecentWrite(
+                        write.chunkId(),
+                        write.inode(),
+                        write.index(),
+                        hasAllOpenFiles() && !closes.mayInclude(write.inode(), lastEntrySeconds - RECENT_SECONDS)))
+                .toList();
     }
 
     private void recordWriteEnd(@Nullable ChunkLock lock, long seconds) {
