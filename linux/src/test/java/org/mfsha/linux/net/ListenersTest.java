@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
@@ -28,6 +29,20 @@ class ListenersTest {
                     .allSatisfy(listener -> assertThat(listener).hasToString("java " + SELF));
         }
         assertThat(Listeners.on(Set.of(port))).isEmpty();
+    }
+
+    @Test
+    void listsTheSocketsOfOneAddressButNotThoseOfAllAddresses() throws Exception {
+        Inet4Address address = Inet4Address.ofLiteral("127.77.0.2");
+        try (ServerSocket stream = new ServerSocket(0, 1, address);
+                DatagramSocket datagrams = new DatagramSocket(0, address);
+                ServerSocket _ = new ServerSocket(0)) {
+            assertThat(Listeners.boundTo(List.of(address)))
+                    .map(Object::toString)
+                    .containsExactlyInAnyOrder(
+                            "TCP 127.77.0.2:" + stream.getLocalPort() + " (java " + SELF + ")",
+                            "UDP 127.77.0.2:" + datagrams.getLocalPort() + " (java " + SELF + ")");
+        }
     }
 
     @Test
