@@ -3,7 +3,9 @@ package org.mfsha.lab.regression;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -64,6 +66,7 @@ class SlowMountLabTest extends SharedClusterTests {
                 new ModelWorkload(lab, List.of("client1", "client2"), "takeovers", FILES, seed, this::record)) {
             for (int i = 0; i < TAKEOVERS; i++) {
                 workload.awaitWork(WORK, TIMEOUT);
+                openOnAnotherMount("fsx-takeovers", "sqlite-takeovers");
                 resetSharedCluster();
                 if (i == TAKEOVERS - 1) {
                     lab.kill(leader, ProcessSelector.MFSMASTER);
@@ -80,6 +83,25 @@ class SlowMountLabTest extends SharedClusterTests {
                     .isEmpty();
             assertThat(SlowPeers.delays(lab).get(Activity.INVALIDATIONS)).isGreaterThan(earlierDelays);
             assertThat(errors).isEmpty();
+        }
+    }
+
+    /**
+     * Opens and closes each file, as a backup does. Its mount reports it as open for some more minutes. The proxy would
+     * otherwise know that no other mount can have written it, and send no invalidation.
+     */
+    private void openOnAnotherMount(String... directories) throws IOException, InterruptedException {
+        for (String directory : directories) {
+            try (var files =
+                    Files.newDirectoryStream(cluster.lab().mount("client2").resolve(directory))) {
+                for (Path file : files) {
+                    try {
+                        FileChannel.open(file).close();
+                    } catch (NoSuchFileException _) {
+                        // The job has just removed this snapshot.
+                    }
+                }
+            }
         }
     }
 
