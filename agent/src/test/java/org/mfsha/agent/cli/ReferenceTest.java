@@ -69,7 +69,7 @@ final class ReferenceTest {
                             finding.id()
                                     .local(
                                             finding.summary(),
-                                            finding.detail().lines().findFirst().orElse(""),
+                                            finding.detail().replaceFirst("(?s)\\n.*", " ..."),
                                             finding.remedy())
                                     .message()));
         }
