@@ -2,6 +2,7 @@ package org.mfsha.lab.regression;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -115,9 +116,22 @@ final class HostileClient {
             }
             channel.send(new Packet(SUSTAINED_INODES, inodes.array()));
             channel.send(new Packet(STATFS, new byte[] {0, 0, 0, 1}));
-            channel.expect(STATFS + 1, Cluster.TIMEOUT);
+            awaitReply(channel, STATFS + 1);
             return ByteBuffer.wrap(reply).getInt(Integer.BYTES);
         }
+    }
+
+    /** Skips notifications, which every mount gets when a chunkserver connects or disconnects (chunks.c). */
+    private static void awaitReply(PacketChannel channel, int type) throws IOException {
+        long deadline = System.nanoTime() + Cluster.TIMEOUT.toNanos();
+        for (long left = Cluster.TIMEOUT.toNanos(); left > 0; left = deadline - System.nanoTime()) {
+            if (channel.receive(Duration.ofNanos(left))
+                    .filter(packet -> packet.type() == type)
+                    .isPresent()) {
+                return;
+            }
+        }
+        throw new SocketTimeoutException("mfsmaster has not sent a packet of type " + type);
     }
 
     private static ByteBuffer registration(int code, int furtherBytes) {
