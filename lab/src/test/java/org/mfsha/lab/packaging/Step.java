@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
  *
  * @param line the line number in the document, starting at 1
  * @param hosts the hosts on which the command is run
- * @param expectedOutput the output shown in the document; {@code ...} at the end of a line matches any text
+ * @param expectedOutput the output shown in the document; {@code ...} at either end of a line matches any text
  */
 record Step(int line, List<String> hosts, String command, List<String> expectedOutput) {
     /** Matches an interactive prompt at the start of the output, optionally followed by the user's input. */
@@ -60,7 +60,7 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
         String rest = normalize(actualOutput);
         for (int i = 0; i < expectedOutput.size(); i++) {
             String shown = prompt(i).map(prompt -> prompt.group(1)).orElse(expectedOutput.get(i));
-            String expected = normalize(shown.replaceFirst("\\.\\.\\.$", ""));
+            String expected = normalize(shown.replaceAll("^\\.\\.\\.|\\.\\.\\.$", ""));
             int index = rest.indexOf(expected);
             if (index < 0) {
                 return Optional.of(shown.strip());
