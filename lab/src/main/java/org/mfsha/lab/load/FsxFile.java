@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.load.FileModel.Mismatch;
 import org.mfsha.lab.load.FileOperation.Kind;
@@ -25,6 +27,9 @@ final class FsxFile implements Subject {
     private static final long MAX_PAUSE_MILLIS = 4000;
     private static final Duration REPEAT_INTERVAL = Duration.ofMillis(50);
 
+    /** The longest wait for a mount's queue of invalidations. */
+    private static final Duration QUEUE_TIMEOUT = Duration.ofMinutes(2);
+
     private final Type type;
     private final ClientTools tools;
     private final List<OperationRunner> mounts;
@@ -38,6 +43,7 @@ final class FsxFile implements Subject {
     private FileModel model = new FileModel(0);
     private Optional<Snapshot> snapshot = Optional.empty();
     private int snapshotCount;
+    private int probeCount;
     private int turn;
     private boolean isUsable = true;
 
@@ -46,10 +52,10 @@ final class FsxFile implements Subject {
         /** One mount performs all kinds of operations. Every wrong read counts, and a repetition only describes it. */
         PRIVATE(1, Finding.Kind.WRONG_READS, Finding.Kind.WRONG_READS),
         /**
-         * Several mounts overwrite the file, whose length is fixed, and make no snapshots. A slowed mount may need many
-         * seconds for the invalidations of a takeover.
+         * Several mounts overwrite the file, whose length is fixed, and make no snapshots. A wrong read is repeated
+         * until the mount has applied all its invalidations.
          */
-        SHARED(30, Finding.Kind.CORRECTED_SHARED_READS, Finding.Kind.LASTING_SHARED_READS),
+        SHARED(2, Finding.Kind.CORRECTED_SHARED_READS, Finding.Kind.LASTING_SHARED_READS),
         /** Several mounts perform all kinds of operations. */
         RESIZED(2, Finding.Kind.CORRECTED_SHARED_READS, Finding.Kind.LASTING_RESIZED_READS);
 
@@ -280,9 +286,9 @@ final class FsxFile implements Subject {
             return;
         }
         long startNanos = System.nanoTime();
-        boolean lasts = true;
-        while (lasts && isUsable && System.nanoTime() - startNanos < type.repeatFor.toNanos()) {
-            LockSupport.parkNanos(REPEAT_INTERVAL.toNanos()); // No event reports an invalidation.
+        boolean lasts = !repeatUntil(type.repeatFor, () -> matches(comparison));
+        if (lasts && type == Type.SHARED) {
+            awaitInvalidations();
             lasts = !matches(comparison);
         }
         String repeated =
@@ -294,6 +300,37 @@ final class FsxFile implements Subject {
         run(Kind.READ, () -> file().requireLiveMount());
         if (isUsable) { // Otherwise the mount has failed, which also explains a SIGBUS.
             report(lasts ? type.lasting : type.corrected, path, call, found.getFirst(), "; " + repeated);
+        }
+    }
+
+    /** Returns whether the condition has held within this time. No event reports an invalidation. */
+    private boolean repeatUntil(Duration timeout, BooleanSupplier condition) {
+        long startNanos = System.nanoTime();
+        while (isUsable && System.nanoTime() - startNanos < timeout.toNanos()) {
+            LockSupport.parkNanos(REPEAT_INTERVAL.toNanos());
+            if (condition.getAsBoolean()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A slowed mount can be more than a minute behind, and only an invalidation that never arrives is a violation. */
+    private void awaitInvalidations() {
+        String name = path + ".probe" + probeCount++;
+        Path onOtherMount = mounts.get((turn + 1) % mounts.size()).resolve(name);
+        List<InvalidationProbe> sent = new ArrayList<>();
+        run(Kind.READ, () -> sent.add(InvalidationProbe.send(mounts.get(turn).resolve(name), onOtherMount)));
+        for (InvalidationProbe probe : sent) {
+            try (probe) {
+                var arrived = new AtomicBoolean();
+                var _ = repeatUntil(QUEUE_TIMEOUT, () -> {
+                    run(Kind.READ, () -> arrived.set(probe.hasArrived()));
+                    return arrived.get();
+                });
+            } catch (IOException error) {
+                LOG.log(Level.DEBUG, "could not close " + name, error); // It was only read.
+            }
         }
     }
 

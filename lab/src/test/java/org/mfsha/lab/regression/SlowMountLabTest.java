@@ -150,6 +150,23 @@ class SlowMountLabTest extends SharedClusterTests {
         }
     }
 
+    /** No invalidation can correct this read, so the job must not take it for a delay. */
+    @Test
+    void jobReportsASharedFileThatStaysWrong() throws Exception {
+        Lab lab = cluster.lab();
+        lab.awaitChunkserverDisks(TIMEOUT);
+        try (var workload = new ModelWorkload(lab, List.of("client1", "client2"), "lasting", 0, 1, _ -> {})) {
+            workload.awaitWork(WORK, TIMEOUT);
+            Files.write(lab.mount("client2").resolve("fsx-common-lasting/shared0.0"), new byte[0]);
+            Path replacement = lab.mount("client2").resolve("fsx-common-lasting/shared0.1");
+            Await.until("the job to replace the file", TIMEOUT, () -> Files.exists(replacement));
+
+            assertThat(workload.verify(TIMEOUT).violations())
+                    .extracting(Finding::kind)
+                    .contains(Finding.Kind.LASTING_SHARED_READS);
+        }
+    }
+
     /** mfsmakesnapshot fails if the master changes between its queries (docs/reference/moosefs-defects.md). */
     private void record(Completion completion) {
         if (completion.outcome() != Completion.Outcome.ACKNOWLEDGED
