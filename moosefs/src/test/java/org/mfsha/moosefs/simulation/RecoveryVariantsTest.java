@@ -23,19 +23,19 @@ final class RecoveryVariantsTest {
             # An append waits at all.
             RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 2
             # An append waits for buffered writes.
-            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 55
+            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 65
             # An append waits for an inherited lock.
             RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, -196
             # Appends leave threads for other operations.
-            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 818
+            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 1057
             # A write fails after an append has overtaken it.
-            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 52
+            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 55
             # A mount that has left is not reported.
-            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 191
+            Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 208
             # A resent removal fails.
-            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, 308
+            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, -1388
             # A new removal does not.
             ResentRequests, wouldFailChange, isResending, false, NO_ERROR, 20
             # A resent change gets its recorded reply.
@@ -50,14 +50,13 @@ final class RecoveryVariantsTest {
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasRemovedLater, false, NO_FALSE_SUCCESS, 1467
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasCreatedLater, false, NO_FALSE_SUCCESS, 859
             # A write waits for the chunkservers.
-            RequestScheduler, admits, writable, true, TWO_COPIES, 18
+            RequestScheduler, admits, writable, true, TWO_COPIES, 20
             # REPAIR waits for registration.
             RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 20
             # A shared chunk's lock is not taken over.
             InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
-            # A snapshot waits while a lock is taken over. This is rare: the snapshot must overtake that write, while a
-            # frozen chunkserver stalls the lock's owner. Search only seeds with Settings.chunkserverFaults = 90.
-            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, 84468
+            # A snapshot waits while a lock is taken over.
+            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, -1499
             # A live owner's lock is not released.
             InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
@@ -74,7 +73,7 @@ final class RecoveryVariantsTest {
             RecoveryPolicy, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
             # A file lock waits until the invalidations have been sent, and applied.
             CacheRefresh, delays, acquiresLock, false, NO_STALE_READ, -600
-            CacheRefresh, tick, isApplied, true, NO_STALE_READ, -590
+            CacheRefresh, tick, isApplied, true, NO_STALE_READ, -583
             # A direct append overtakes a late mount before its write, and during it.
             RecoveryPolicy, appended, hasUnknownReservations, false, APPENDS_SURVIVE, -700
             RecoveryPolicy, onWriteEnded, isOvertakenMeanwhile, false, APPENDS_SURVIVE, -300
@@ -86,7 +85,7 @@ final class RecoveryVariantsTest {
             LateMounts, overdue, hasGivenUp, true, APPENDS_SURVIVE, -700
             RecoveryPolicy, inherit, isStillAbsent, false, ORIGINAL_RESULT, -990
             # It also fails the write to a chunk that the first takeover has undone.
-            UndoneWrites, filesOf, mayExist, false, WRITES_SURVIVE, 20666
+            UndoneWrites, filesOf, mayExist, false, WRITES_SURVIVE, -1597
             """)
     void rejects(String type, String method, String call, boolean result, Invariant invariant, long firstSeed)
             throws Exception {

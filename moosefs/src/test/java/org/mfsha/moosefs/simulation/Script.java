@@ -177,6 +177,56 @@ enum Script {
         void start(Simulation simulation, List<OpenFile> files) {
             SLOW_INVALIDATIONS.start(simulation, files);
         }
+    },
+
+    /** A removal that has no reply record is resent after another mount has created the name again. */
+    RESENT_REMOVAL {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            Mount consumer = files.getLast().mount;
+            simulation.inbox = Optional.of(new Inbox(simulation, files.getFirst().mount, consumer));
+            simulation.afterNext("UNLINK", () -> {
+                consumer.cutOff(3 * SECOND);
+                simulation.crash();
+            });
+        }
+    },
+
+    /** A snapshot overtakes the write that takes over the lock of a writer which a frozen chunkserver has stalled. */
+    SNAPSHOT_BEFORE_FENCING {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            simulation.ledger.expectErrors();
+            writeAllCells(files.getFirst(), 0);
+            OpenFile owner = files.getFirst();
+            simulation.during(20 * SECOND, () -> {
+                for (long time = 0; time < 5 * SECOND / 2; time += 50 * MILLI) {
+                    owner.mount.after(time, () -> owner.write(0));
+                }
+                simulation.during(100 * MILLI, simulation::crash);
+                simulation.during(
+                        12 * SECOND / 5, () -> simulation.chunkservers.getFirst().fail(SECOND, true));
+                files.get(1).mount.after(5 * SECOND / 2, () -> files.get(1).write(1));
+                simulation.addRacingBackup(files.getLast(), 10 * SECOND);
+            });
+        }
+    },
+
+    /** A takeover undoes the duplication of a chunk whose only copy is silent, and its writer returns late. */
+    LATE_WRITER_OF_UNDONE_CHUNK {
+        @Override
+        void start(Simulation simulation, List<OpenFile> files) {
+            simulation.ledger.expectErrors();
+            writeAllCells(files.getFirst(), 0);
+            simulation.add(Kind.BACKUP, files.getLast(), SECOND);
+            simulation.during(20 * SECOND, () -> files.getFirst().write(0));
+            simulation.during(20 * SECOND + 50 * MILLI, () -> {
+                simulation.chunkservers.stream()
+                        .filter(server -> !server.copies.isEmpty())
+                        .forEach(server -> server.fail(5 * SECOND, true));
+                crashAndCutOff(simulation, files.getFirst().mount);
+            });
+        }
     };
 
     static final int SEEDS = 100;
@@ -191,8 +241,9 @@ enum Script {
                 this == LATE_TRUNCATION || this == SLOW_INVALIDATIONS || this == SLOW_INVALIDATIONS_OF_VERSION_3;
         int major = this == SLOW_INVALIDATIONS_OF_VERSION_3 ? 3 : 4;
         int cells = shortChunks ? 2 : 1_024;
+        int goal = this == LATE_WRITER_OF_UNDONE_CHUNK ? 1 : 2;
         return new Settings(
-                major, this != STALLED_APPEND, 3, 2, 2, cells, 0, 0, MILLI, MILLI, MILLI, MILLI, SECOND, SECOND);
+                major, this != STALLED_APPEND, 3, 2, goal, cells, 0, 0, MILLI, MILLI, MILLI, MILLI, SECOND, SECOND);
     }
 
     /** @param files the file in each mount */

@@ -228,8 +228,7 @@ final class Simulation {
         Mount admin = mounts.get(events.below(mounts.size()));
         if (kind == Kind.WRITER && events.percent(70)) {
             long startAt = takeoverAt + events.between(-SECOND, 5 * SECOND);
-            Application backup = add(Kind.BACKUP, new OpenFile(this, admin, inode), startAt);
-            racingBackups.put(inode, () -> admin.after(0, backup::start));
+            addRacingBackup(new OpenFile(this, admin, inode), startAt);
         }
         if (kind != Kind.APPENDER && events.percent(40)) {
             // A snapshot before the takeover makes the next write or truncation duplicate its chunk.
@@ -303,6 +302,12 @@ final class Simulation {
         applications.add(application);
         file.mount.after(startAt, application::start);
         return application;
+    }
+
+    /** Adds a backup that {@link #startsBackupOf} may start early. */
+    void addRacingBackup(OpenFile file, long startAt) {
+        Application backup = add(Kind.BACKUP, file, startAt);
+        racingBackups.put(file.inode, () -> file.mount.after(0, backup::start));
     }
 
     /** Sometimes starts the file's snapshot, so that it can overtake a write on its way from the proxy to mfsmaster. */

@@ -151,7 +151,7 @@ final class WriteWorker {
                                         copy.cells.put(change.cell % cellsPerChunk, change.value);
                                         store(change, position + 1);
                                     },
-                                    () -> mount.after(simulation.latency(), () -> end(false)));
+                                    () -> rejected(change, position));
                 }
             };
             if (position == 0 && sent == 1 && server.failedAt >= 0 && !server.isSilent() && staleConnections-- > 0) {
@@ -165,6 +165,14 @@ final class WriteWorker {
                 }
                 stall(server, position);
             });
+        }
+
+        /** The chunk is gone, or its version has changed since the previous chunkserver stored the data. */
+        private void rejected(Ledger.Change change, int position) {
+            if (position > 0) {
+                simulation.ledger.copiesDiffer(change);
+            }
+            mount.after(simulation.latency(), () -> end(false));
         }
 
         /** A new connection to a lost host times out sooner than an established or cached one. */
