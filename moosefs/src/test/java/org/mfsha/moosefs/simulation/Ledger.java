@@ -207,13 +207,17 @@ final class Ledger {
         change.sleepsUncounted = failures > 2 && !counted;
     }
 
+    /** An absent mount's write may fail from the moment of a reservation, even before its reply has arrived. */
+    void reserved(Mount appender, int inode) {
+        simulation.mounts.stream()
+                .filter(mount -> !mount.equals(appender) && isAbsent(mount) && mount.hasOpen(inode))
+                .forEach(mount -> overtakenAt.putIfAbsent(mount.files.get(inode), events.now()));
+    }
+
     /** Two appends with the same offset overwrite each other, in either order. */
     Change append(OpenFile file, int cell) {
         simulation.count("appends");
         appended.add(file.inode);
-        simulation.mounts.stream()
-                .filter(mount -> !mount.equals(file.mount) && isAbsent(mount) && mount.hasOpen(file.inode))
-                .forEach(mount -> overtakenAt.putIfAbsent(mount.files.get(file.inode), events.now()));
         for (Change earlier : history(file.inode, cell)) {
             Optional<String> excuse = excuseForOverwriting(earlier);
             require(

@@ -439,6 +439,7 @@ final class Master {
         if ((flags & Wire.TRUNCATE_RESERVE) != 0) {
             long offset = Math.max(before, reservations.getOrDefault(inode, 0L));
             reservations.put(inode, offset + length);
+            simulation.ledger.reserved(request.connection.mount, inode);
             simulation.leader().ifPresent(leader -> leader.appended(request.connection.mount.session, inode));
             trace(request, inode, () -> "reserves cell %d".formatted(offset / length));
             reply(request, new Wire().u64(offset).zeros(36));

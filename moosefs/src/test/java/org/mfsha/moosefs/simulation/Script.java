@@ -205,7 +205,8 @@ enum Script {
                 }
                 simulation.during(100 * MILLI, simulation::crash);
                 simulation.during(
-                        12 * SECOND / 5, () -> simulation.chunkservers.getFirst().fail(SECOND, true));
+                        12 * SECOND / 5,
+                        () -> simulation.chunkservers.getFirst().fail(SECOND, true));
                 files.get(1).mount.after(5 * SECOND / 2, () -> files.get(1).write(1));
                 simulation.addRacingBackup(files.getLast(), 10 * SECOND);
             });
