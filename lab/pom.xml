@@ -21,7 +21,7 @@
     <forkCount>2</forkCount>
     <!-- The lab is not shipped, and it passes results around as untyped maps. -->
     <mfsha.nullaway>-Xep:NullAway:OFF</mfsha.nullaway>
-    <!-- Runs regression, packaging and failover first and short tests last, so no fork is idle for long at the end. -->
+    <!-- Runs the suite shortpause first, whose classes are the slowest, so no fork is idle for long at the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.MasterProbe;
 import org.mfsha.moosefs.wire.Packet;

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.mfsha.lab.EmulatedMounts;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.RequiresLab;
-import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.fixture.Cluster;
 
 /** Tests takeovers with many mounts, and compares the emulation of those mounts with a real one. */
 @RequiresLab

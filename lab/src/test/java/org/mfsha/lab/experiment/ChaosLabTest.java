@@ -19,7 +19,7 @@ import org.mfsha.lab.Layout;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.TestLabs;
 import org.mfsha.lab.experiment.Violation.Rule;
-import org.mfsha.lab.failover.Cluster;
+import org.mfsha.lab.fixture.Cluster;
 
 /**
  * Runs short chaos experiments of about 35 s each, with a new random seed every time. The output is written to

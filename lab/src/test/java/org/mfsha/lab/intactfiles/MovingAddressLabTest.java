@@ -1,0 +1,199 @@
+package org.mfsha.lab.intactfiles;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabSpec;
+import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.SmallSite;
+import org.mfsha.lab.StoredChunk;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.fixture.Cluster;
+import org.mfsha.lab.fixture.SmallCluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+
+/** Tests a trio in which a chunkserver on the leader m1 is restarted with the virtual IP as its address. */
+@RequiresLab
+@Tag("long")
+class MovingAddressLabTest {
+    private static final String PROBLEM = "chunkserver-address-moves";
+    private static final String LISTEN = "CSSERV_LISTEN_HOST = " + Lab.VIRTUAL_IP;
+    private static final String BIND = "BIND_HOST = " + Lab.VIRTUAL_IP;
+    private static final int FILES = 120;
+
+    @AutoClose
+    private SmallCluster site;
+
+    private Cluster cluster;
+    private Lab lab;
+
+    private void start(int copies, int chunkserversPerHost) throws Exception {
+        start(Cluster.spec(), copies, chunkserversPerHost);
+    }
+
+    private void start(LabSpec spec, int copies, int chunkserversPerHost) throws Exception {
+        site = SmallCluster.start(
+                spec.withHosts(3, 0, 0, 1), new SmallSite(copies, chunkserversPerHost, false, false, 0), List.of());
+        cluster = site.cluster();
+        lab = site.lab();
+        moveLeaderTo("m1");
+    }
+
+    /** A refused chunkserver of MooseFS 3 changes to an older protocol. */
+    @Test
+    @Tag("moosefs")
+    void noFileBecomesWrongWithThreeCopies() throws Exception {
+        start(3, 1);
+        overwriteWhileAnotherHostLeads("mfschunkserver.cfg", 3);
+    }
+
+    @Test
+    void writesContinueWithTwoCopiesAndASecondChunkserverOnAnotherPort() throws Exception {
+        start(2, 2);
+        overwriteWhileAnotherHostLeads("mfschunkserver2.cfg", 6);
+    }
+
+    @Test
+    void firewallRefusesTheChunkserverWithoutTheInterposer(@TempDir Path directory) throws Exception {
+        Path script = Files.writeString(
+                directory.resolve("mfsmaster"),
+                "#!/bin/sh\nunset LD_PRELOAD\nexec " + MooseFs.selected().program("mfsmaster") + " \"$@\"\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.createSymbolicLink(
+                directory.resolve("mfssupervisor"), MooseFs.selected().program("mfssupervisor"));
+        start(Cluster.spec().withMasterProgram(script), 3, 1);
+        cluster.expectIncident("the recovery proxy failed");
+        cluster.awaitProblem("m1", "interposer-inactive");
+
+        overwriteWhileAnotherHostLeads("mfschunkserver.cfg", 3);
+
+        restartChunkserver("mfschunkserver.cfg", BIND);
+        cluster.awaitProblem("m3", PROBLEM, "BIND_HOST");
+        assertThat(connected()).hasSize(2);
+    }
+
+    @Test
+    void chunkserverThatConnectsFromTheVirtualIpIsListedWithItsHostsAddress() throws Exception {
+        start(3, 1);
+
+        restartChunkserver("mfschunkserver.cfg", BIND);
+
+        Await.until("three chunkservers", Cluster.TIMEOUT, () -> connected().size() == 3);
+        assertThat(connected())
+                .extracting(Chunkserver::address)
+                .contains(lab.host("m1").address())
+                .doesNotContain(Lab.VIRTUAL_IP);
+    }
+
+    private void overwriteWhileAnotherHostLeads(String configuration, int chunkservers) throws Exception {
+        write("old");
+        restartChunkserver(configuration, LISTEN);
+        Await.until(
+                "the chunkserver's registration or its refusal",
+                Cluster.TIMEOUT,
+                () -> connected().size() == chunkservers
+                        || lab.leader()
+                                .filter(status -> status.hasProblem(PROBLEM))
+                                .isPresent());
+
+        moveLeaderTo("m2");
+        write("new");
+        moveLeaderTo("m1");
+
+        assertThat(wrongFiles("new")).isEmpty();
+        cluster.awaitProblem("m3", PROBLEM, "m1", "CSSERV_LISTEN_HOST = *", "restart");
+        AgentStatus status = cluster.leader();
+        assertThat(status.problems(PROBLEM)).hasSize(1);
+        assertThat(status.problems("chunkservers-disconnected")).isEmpty();
+        assertThat(cluster.mfsha("m1", "status").output()).contains("CRITICAL [" + PROBLEM + "]");
+        Path file = lab.host("m1").etc(configuration);
+        assertThat(cluster.mfsha("m1", "doctor").output())
+                .containsIgnoringWhitespaces(
+                        file + ":" + Files.readAllLines(file).size() + ": CSSERV_LISTEN_HOST is a virtual IP");
+
+        restartChunkserver(configuration, "CSSERV_LISTEN_HOST = *");
+        lab.awaitChunkserverDisks(chunkservers, Cluster.TIMEOUT);
+        assertThat(wrongFiles("new")).isEmpty();
+        assertThat(StoredChunk.findDefects(lab, List.of("files"), Cluster.TIMEOUT))
+                .isEmpty();
+        cluster.awaitNoProblem("m1", PROBLEM);
+    }
+
+    private void moveLeaderTo(String node) throws Exception {
+        if (!cluster.leader().node().equals(node)) {
+            cluster.awaitHot(node);
+            lab.switchover(Optional.of(node));
+        }
+    }
+
+    private List<Chunkserver> connected() throws IOException, InterruptedException {
+        return cluster.chunkservers().servers().stream()
+                .filter(Chunkserver::connected)
+                .toList();
+    }
+
+    private void restartChunkserver(String configuration, String setting) throws Exception {
+        Path file = lab.host("m1").etc(configuration);
+        int before = connected().size();
+        boolean wasRefused = cluster.leader().hasProblem(PROBLEM);
+        // This command waits until the process has released its lock, which the next one needs.
+        String program = MooseFs.selected().program("mfschunkserver").toString();
+        assertThat(cluster.on("m1", program, "-c", file.toString(), "kill").exit())
+                .isZero();
+        Await.until(
+                "the end of its connection",
+                Cluster.TIMEOUT,
+                () -> wasRefused || connected().size() < before);
+        Files.writeString(file, setting + "\n", StandardOpenOption.APPEND);
+        lab.start("m1");
+    }
+
+    private static String content(String generation, int number) {
+        return (generation + number + "\n").repeat(10_000);
+    }
+
+    /** Overwrites the files in place, so that they keep their chunks. */
+    private void write(String generation) throws Exception {
+        Path directory = Files.createDirectories(lab.mount("client1").resolve("files"));
+        SmallCluster.join(IntStream.range(0, FILES)
+                .mapToObj(number -> site.submit(() -> Files.writeString(
+                        directory.resolve("file" + number),
+                        content(generation, number),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.WRITE,
+                        StandardOpenOption.SYNC)))
+                .toList());
+    }
+
+    private List<Integer> wrongFiles(String generation) throws Exception {
+        try (var fresh = lab.mountTemporarily("client1")) {
+            var reading = site.submit(() -> {
+                var wrong = new ArrayList<Integer>();
+                for (int number = 0; number < FILES; number++) {
+                    if (!Files.readString(fresh.path().resolve("files/file" + number))
+                            .equals(content(generation, number))) {
+                        wrong.add(number);
+                    }
+                }
+                return wrong;
+            });
+            SmallCluster.join(List.of(reading));
+            return reading.get();
+        }
+    }
+}

@@ -1,0 +1,374 @@
+package org.mfsha.lab.safesetup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.system.Await;
+
+/**
+ * Runs every command of the operator's guide, in order, on realistic hosts and compares the output with the guide.
+ * {@link FirstMonthLabTest} covers the quick start. Alternatives and emergency procedures have tests of their own,
+ * which also check the result through a mount. {@link CodeBlock} describes how the code blocks are annotated for this
+ * test.
+ */
+@Tag("long")
+@RequiresLab
+@Timeout(1200)
+class GuideLabTest {
+    static final GuideDocument SETUP_OPTIONS = GuideDocument.read("docs/how-to/setup.md");
+    static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
+
+    /** Starts from the state that the operations guide leaves. */
+    static final GuideDocument TROUBLESHOOTING = GuideDocument.read("docs/how-to/troubleshooting.md");
+
+    static final List<GuideDocument> GUIDE =
+            List.of(GuideDocument.read("docs/quick-start.md"), SETUP_OPTIONS, OPERATIONS, TROUBLESHOOTING);
+
+    private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
+    private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness(SETUP_OPTIONS.name());
+    private static final String SETUP = "Create the cluster";
+    private static final String EMPTY_FILE_SYSTEM = "Start with an empty file system";
+
+    private static final String TREE = "/mnt/mfs/projects";
+
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
+
+    /**
+     * Creates two files that each lack one chunk, which a snapshot still has. The chunk IDs go to /root/lost. A later
+     * snapshot lacks these chunks too. The local copies in /root have the expected content.
+     */
+    private static final String CREATE_FILES_WITH_SNAPSHOTS = """
+            mkdir -p /mnt/mfs/vm /mnt/mfs/snapshots && cd /mnt/mfs/vm
+            for offset in 0 64 128; do
+                head -c 20000 /dev/urandom | dd of=/root/disk.img bs=1M seek=$offset conv=notrunc status=none
+            done
+            head -c 20000 /dev/urandom >'/root/mail 1.db'
+            cp --sparse=always /root/disk.img '/root/mail 1.db' .
+            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/monday
+            for file in disk.img /root/disk.img; do printf new | dd of=$file conv=notrunc,fsync status=none; done
+            printf lost | dd of=disk.img bs=64M seek=1 conv=notrunc,fsync status=none
+            printf lost | dd of='mail 1.db' conv=notrunc,fsync status=none
+            mfsmakesnapshot /mnt/mfs/vm /mnt/mfs/snapshots/tuesday
+            { mfsfileinfo disk.img | grep 'chunk 1:'; mfsfileinfo 'mail 1.db'; } | grep -oE '[0-9A-F]{16}' >/root/lost
+            """;
+
+    /** Copies what a backup job copies, and prints "complete" if that copy alone has the file "archived". */
+    private static final String TRY_BACKUP = """
+            rm -rf /root/backup /var/lib/trial && mkdir /root/backup
+            cp /etc/mfs/mfsmaster.cfg /etc/mfs/mfsexports.cfg /root/backup/
+            cp -r /var/lib/mfsha/archive /root/backup/ || exit 0 # The agent has just moved a file.
+            mfsha restore --from /root/backup --latest --into /var/lib/trial || exit 0 # The archive may still be empty.
+            if grep -q archived /var/lib/trial/metadata.mfs; then echo complete; fi
+            """;
+
+    private static final String REINSTALL = """
+            rm -rf /var/lib/mfsha /root/backup /var/lib/trial /etc/mfs/*.cfg
+            find /var/lib/mfs -mindepth 1 -delete
+            dpkg --purge mfsha
+            ssh root@w1 tar -C /root -c backup | tar -C /root -x
+            """;
+
+    private final List<String> failures = new ArrayList<>();
+    private Hosts hosts;
+
+    @BeforeEach
+    void boot(@TempDir Path directory) throws Exception {
+        assumeTrue(
+                Files.isExecutable(Path.of("/usr/sbin/dropbear")),
+                "dropbear is not installed: run scripts/setup --ssh");
+        hosts = Hosts.boot(directory, PackageFile.built(".deb"));
+    }
+
+    /** Reports all deviations together, and also if the test could not continue after one of them. */
+    @AfterEach
+    void reportDeviations() {
+        assertThat(failures).as("commands that do not behave as documented").isEmpty();
+    }
+
+    @AfterEach
+    void shutDownHosts() throws Exception {
+        if (hosts != null) {
+            hosts.saveLogs();
+            hosts.close();
+        }
+    }
+
+    @Test
+    void everyCommandInGuideProducesDocumentedOutput() throws Exception {
+        var runner = new GuideRunner(hosts);
+        run(runner, QUICK_START, "1. Install the package");
+        String chapter = "";
+        boolean changed = false;
+        for (GuideDocument document : List.of(OPERATIONS, TROUBLESHOOTING)) {
+            for (CodeBlock block : document.blocks()) {
+                if (!block.chapter().equals(chapter)) {
+                    if (chapter.equals(EMPTY_FILE_SYSTEM)) { // It links to this setting, which the doctor recommends.
+                        run(runner, OPTIONS, "Enable fsync on the chunkservers");
+                    }
+                    if (changed) {
+                        failures.addAll(runner.alarms(chapter));
+                        changed = false;
+                    }
+                    chapter = block.chapter();
+                    prepare(chapter, runner);
+                }
+                if (block.isSeparate()) {
+                    continue;
+                }
+                for (Step step : block.steps(Hosts.NAMES)) {
+                    failures.addAll(runner.run(document, step));
+                    changed |= !GuideRunner.isReadOnly(step);
+                }
+            }
+        }
+        assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
+    }
+
+    @Test
+    void emergencyProceduresRecoverLostChunksAndResumeServiceWithoutALeader() throws Exception {
+        hosts.startPlainMooseFs();
+        var runner = new GuideRunner(hosts);
+        run(runner, QUICK_START, QUICK_START.steps(SETUP));
+        hosts.awaitSteadyState();
+
+        recoverLostChunks(runner);
+        replaceWrongCopies(runner);
+        forceFailover(runner);
+        startPlainMasterWithoutLeader(runner);
+    }
+
+    private void recoverLostChunks(GuideRunner runner) throws Exception {
+        shell("w1", CREATE_FILES_WITH_SNAPSHOTS);
+        for (String name : List.of("m2", "w1")) {
+            shell(name, """
+                    systemctl stop moosefs-chunkserver
+                    for id in $(ssh root@w1 cat /root/lost); do rm /srv/chunks/*/chunk_${id}_*; done
+                    rm -f /srv/chunks/.chunkdb
+                    systemctl start moosefs-chunkserver
+                    """);
+        }
+        shell("w1", "until mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'; do sleep 0.2; done");
+
+        run(runner, TROUBLESHOOTING, "Find the affected files");
+        run(runner, TROUBLESHOOTING, "Recover a file");
+        runner.substitute("vm/disk.img", "vm/'mail 1.db'");
+        runner.substitute("monday/disk.img", "monday/'mail 1.db'");
+        runner.substitute("skip=1 seek=1", "skip=0 seek=0");
+        for (Step step : stepsOf(TROUBLESHOOTING, "Recover a file")) {
+            run(runner, TROUBLESHOOTING, List.of(new Step(step.line(), step.hosts(), step.command(), List.of())));
+        }
+
+        throughNewMount("cmp vm/disk.img /root/disk.img; cmp 'vm/mail 1.db' '/root/mail 1.db'");
+        shell("w1", "rm -r /mnt/mfs/vm /mnt/mfs/snapshots");
+    }
+
+    /** Gives a copy on m2 the checksums and the data of another chunk, which follow a header of 1 KiB. */
+    private void replaceWrongCopies(GuideRunner runner) throws Exception {
+        shell("w1", """
+                cd /mnt/mfs
+                echo old | dd of=earlier conv=fsync status=none
+                echo new | dd of=overwritten conv=fsync status=none
+                mfsfileinfo earlier overwritten | grep -oE '[0-9A-F]{16}' >/root/pair
+                """);
+        shell("m2", """
+                set -- $(ssh root@w1 cat /root/pair)
+                systemctl stop moosefs-chunkserver
+                dd if=$(ls /srv/chunks/*/chunk_$1_*) of=$(ls /srv/chunks/*/chunk_$2_*) bs=1k skip=1 seek=1 conv=notrunc
+                systemctl start moosefs-chunkserver
+                """);
+        String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
+        shell("w1", awaitCopies.formatted("overwritten"));
+
+        run(runner, TROUBLESHOOTING, "Find copies that differ");
+        run(runner, TROUBLESHOOTING, "Replace the wrong copies");
+
+        shell("w1", awaitCopies.formatted("earlier"));
+        assertThat(shell("m2", "ls /root/wrong-copies").lines()).hasSize(1);
+        assertThat(shell("w1", "mfsfileinfo -c /mnt/mfs/overwritten")).doesNotContain("different");
+        throughNewMount("grep new overwritten");
+        shell("w1", "rm /mnt/mfs/earlier /mnt/mfs/overwritten");
+    }
+
+    private void forceFailover(GuideRunner runner) throws Exception {
+        hosts.awaitSteadyState();
+        shell("m2", "systemctl stop mfsha");
+        shell("w1", "mkdir /mnt/mfs/only-on-m1");
+        Await.until(
+                "the witness to persist an in-sync set without m2",
+                Hosts.TIMEOUT,
+                () -> !shell("w1", "cat /var/lib/mfsha/in-sync").contains("m2"));
+        hosts.crash("m1");
+        shell("m2", "systemctl start mfsha");
+
+        run(runner, TROUBLESHOOTING, "The cluster has no leader");
+        run(runner, TROUBLESHOOTING, "Force a failover after the leader is permanently lost");
+
+        assertMountServes("existing");
+    }
+
+    private void startPlainMasterWithoutLeader(GuideRunner runner) throws Exception {
+        hosts.awaitReboot("m1");
+        Await.until(
+                "the agent of m1",
+                Hosts.TIMEOUT,
+                () -> hosts.machine("m1").status().isPresent());
+        hosts.awaitSteadyState();
+        shell("m1", "systemctl stop mfsha");
+        shell("w1", "mkdir /mnt/mfs/only-on-m2 && systemctl stop mfsha");
+        Await.until(
+                "the loss of the quorum", Hosts.TIMEOUT, () -> hosts.leader().isEmpty());
+
+        run(runner, TROUBLESHOOTING, "Start a plain mfsmaster as the last resort");
+
+        assertMountServes("existing", "only-on-m2");
+        shell("m2", "systemctl is-active moosefs-master");
+    }
+
+    /** Combines two subjects, because each needs a cluster and the second destroys it. */
+    @Test
+    void setupCanBeUndoneAndUseANewVirtualIpAndACopyOfTheArchiveReplacesBothCandidates() throws Exception {
+        hosts.startPlainMooseFs();
+        var runner = new GuideRunner(hosts);
+        List<Step> setup = QUICK_START.steps(SETUP);
+        int adoption = setup.stream().map(Step::command).toList().indexOf("mfsha adopt");
+
+        run(runner, QUICK_START, setup.subList(0, adoption));
+        run(runner, OPTIONS, "Undo the setup");
+        run(runner, OPTIONS, "Restore the addresses");
+        assertThat(shell("m1", "hostname -I; cat /etc/network/interfaces")).doesNotContain("10.77.0.11");
+        shell("m1", "systemctl restart moosefs-master");
+        assertMountServes("existing");
+
+        List<CodeBlock> steps = OPTIONS.section("Use a new virtual IP");
+        editHostsFiles("s/11 m1/100 m1/");
+        runner.acceptFindings("wrong-address");
+        run(runner, OPTIONS, steps.getFirst());
+        editHostsFiles("s/100 mfsmaster/101 mfsmaster/");
+        run(runner, OPTIONS, steps.get(1));
+        run(runner, OPTIONS, steps.getLast());
+        hosts.awaitSteadyState();
+        assertMountServes("existing");
+
+        runner.substitute("10.77.0.100", "10.77.0.101");
+        serveFromCopyOfArchive(runner);
+    }
+
+    private void editHostsFiles(String expression) throws Exception {
+        for (String name : Hosts.NAMES) {
+            shell(name, "sed -i '" + expression + "' /etc/hosts");
+        }
+    }
+
+    private void serveFromCopyOfArchive(GuideRunner runner) throws Exception {
+        shell("w1", "echo archived >/mnt/mfs/archived");
+        shell("m1", "mfsha switchover"); // m1 then archives its replica, without waiting for the next hour.
+        Await.until(
+                "the archive to have the new file",
+                Hosts.TIMEOUT.multipliedBy(2),
+                () -> shell("m1", TRY_BACKUP).endsWith("complete"));
+        shell("m1", "tar -C /root -c backup | ssh root@w1 tar -C /root -x");
+        shell("w1", "echo later >/mnt/mfs/later");
+        shell("m1", "systemctl disable mfsha moosefs-master");
+        hosts.crash("m1");
+        hosts.crash("m2");
+        hosts.awaitReboot("m1");
+        shell("m1", REINSTALL);
+
+        run(runner, TROUBLESHOOTING, "Serve from a copy of the archive");
+
+        assertThat(shell("w1", "cat /mnt/mfs/archived")).isEqualTo("archived");
+        assertMountServes("archived", "existing");
+    }
+
+    /** Asserts that the operator's mount can write and read, and that a new mount lists exactly the given names. */
+    private void assertMountServes(String... names) throws Exception {
+        assertThat(shell("w1", "cd /mnt/mfs; echo written | dd of=probe conv=fsync status=none; cat existing"))
+                .isEqualTo("existing");
+        assertThat(throughNewMount("cat probe; rm probe")).isEqualTo("written");
+        assertThat(throughNewMount("ls").lines()).containsExactly(names);
+    }
+
+    private String throughNewMount(String script) throws Exception {
+        return shell("w1", """
+                mkdir -p /mnt/new; mfsmount /mnt/new >/dev/null 2>&1; cd /mnt/new
+                %s
+                cd; umount /mnt/new
+                """.formatted(script));
+    }
+
+    private String shell(String host, String script) throws IOException, InterruptedException {
+        return hosts.machine(host).run("bash", "-ec", script);
+    }
+
+    private static List<Step> stepsOf(GuideDocument document, String section) {
+        return document.section(section).stream()
+                .flatMap(block -> block.steps(Hosts.NAMES).stream())
+                .toList();
+    }
+
+    private void run(GuideRunner runner, GuideDocument document, String section) throws Exception {
+        run(runner, document, stepsOf(document, section));
+    }
+
+    private void run(GuideRunner runner, GuideDocument document, CodeBlock block) throws Exception {
+        run(runner, document, block.steps(Hosts.NAMES));
+    }
+
+    private void run(GuideRunner runner, GuideDocument document, List<Step> steps) throws Exception {
+        assertThat(steps).isNotEmpty();
+        for (Step step : steps) {
+            failures.addAll(runner.run(document, step));
+        }
+    }
+
+    /** Sets up the situation that the given chapter assumes. */
+    private void prepare(String chapter, GuideRunner runner) throws Exception {
+        switch (chapter) {
+            case "Check the cluster status" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
+            case "Files were deleted by mistake" -> {
+                hosts.machine("m2").run("systemctl", "start", "mfsha");
+                runner.substitute("2026-11-25 14:03:05", createAndRemoveDirectory());
+            }
+            case "Serve without mfsha" ->
+                assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
+            default -> {}
+        }
+    }
+
+    /** Creates and removes a directory, and returns a time at which it existed. */
+    private String createAndRemoveDirectory() throws Exception {
+        Machine client = hosts.machine("w1");
+        client.run("mkdir", TREE);
+        String before = awaitNextSecond();
+        awaitNextSecond();
+        client.run("rmdir", TREE);
+        return before;
+    }
+
+    /**
+     * Sleeps until the next whole second and returns that time. Changelog timestamps have a resolution of one second.
+     */
+    private static String awaitNextSecond() throws InterruptedException {
+        LocalDateTime now = LocalDateTime.now(GuideRunner.ZONE);
+        LocalDateTime next = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        TimeUnit.MILLISECONDS.sleep(now.until(next, ChronoUnit.MILLIS) + 1);
+        return TIME.format(next);
+    }
+}

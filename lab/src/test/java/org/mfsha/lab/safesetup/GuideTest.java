@@ -1,0 +1,180 @@
+package org.mfsha.lab.safesetup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Checks that no command in the operator documentation is accidentally left out of {@link GuideLabTest}, and tests the
+ * comparison of output.
+ */
+final class GuideTest {
+    /** The languages of blocks without commands. A block without a language contains output or file contents. */
+    private static final List<String> NON_COMMAND_LANGUAGES = List.of("", "yaml");
+
+    private static final Pattern COMMAND = Pattern.compile(
+            "(?:\\S*[#$] .*|(?:mfsha|systemctl|apt|ssh|scp|curl|ip|make|bin/lab|mfsmaster|cp|mv|ln|ucarp) [^=]*)");
+    private static final Pattern HEADING = Pattern.compile("### (mfsha .*)");
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "README.md",
+                "docs/demo.md",
+                "docs/quick-start.md",
+                "docs/faq.md",
+                "docs/reference/host-changes.md",
+                "docs/how-to/setup.md",
+                "docs/how-to/operations.md",
+                "docs/how-to/troubleshooting.md",
+                "docs/how-to/networks.md",
+                "docs/how-to/proxmox.md",
+                "docs/how-to/second-site.md",
+                "docs/how-to/ansible.md",
+                "docs/reference/sizing.md",
+                "docs/how-to/external-election.md"
+            })
+    void everyCommandBlockSpecifiesHostOrReasonForBeingUntested(String document) throws Exception {
+        for (CodeBlock block : GuideDocument.read(document).blocks()) {
+            String location = document + ":" + block.line();
+            if (NON_COMMAND_LANGUAGES.contains(block.infoString())) {
+                assertThat(block.text())
+                        .as(location)
+                        .noneMatch(line -> COMMAND.matcher(line).matches());
+            } else {
+                assertThat(block.isRunnable() || block.untestedReason().isPresent())
+                        .as(location + ": ```" + block.infoString())
+                        .isTrue();
+            }
+        }
+    }
+
+    @Test
+    void hostsAreTakenOnlyFromTextThatARendererShows() {
+        var visible = new CodeBlock(1, "", "", "sh", List.of("# On m2 and w1:", "true"));
+        var hidden = new CodeBlock(1, "", "", "sh on m2 and w1", List.of("true"));
+
+        assertThat(visible.steps(Hosts.NAMES)).containsExactly(new Step(3, List.of("m2", "w1"), "true", List.of()));
+        assertThat(hidden.isRunnable()).isFalse();
+    }
+
+    @Test
+    void everySeparateBlockIsInASectionThatTheLabTestNames() throws Exception {
+        String test = Files.readString(Path.of(
+                System.getProperty("mfsha.root"), "lab/src/test/java/org/mfsha/lab/safesetup/GuideLabTest.java"));
+        assertThat(GuideLabTest.GUIDE.stream()
+                        .flatMap(document -> document.blocks().stream())
+                        .filter(CodeBlock::isSeparate))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(test).contains('"' + block.section() + '"'));
+    }
+
+    @Test
+    void readmeInstallsWithCommandsOfQuickStartInSameOrder() {
+        List<String> readme = commandsOnHosts(GuideDocument.read("README.md").blocks());
+        assertThat(readme).isNotEmpty();
+        assertThat(commandsOnHosts(GuideLabTest.GUIDE.getFirst().blocks())).containsSubsequence(readme);
+    }
+
+    /** A command counts once for each host. No block is exempt, and no line may combine several commands. */
+    @Test
+    void quickStartReachesAFailoverWithAtMostTenCommandsOnAllHostsTogether() {
+        List<CodeBlock> blocks = GuideLabTest.GUIDE.getFirst().blocks();
+        List<String> commands = commandsOnHosts(blocks);
+        int builds = 1;
+        int copies = Hosts.TRIO.size() - 1;
+
+        assertThat(blocks).allMatch(block -> block.isRunnable() && !block.isSeparate());
+        assertThat(commands).allSatisfy(command -> assertThat(command).doesNotContainPattern("[;&|`]|\\$\\("));
+        assertThat(commands)
+                .filteredOn(command -> command.contains("apt install"))
+                .hasSameSizeAs(Hosts.TRIO);
+        assertThat(commands.getLast()).contains("mfsha test-failover");
+        assertThat(builds + copies + commands.size()).isLessThanOrEqualTo(10);
+    }
+
+    private static List<String> commandsOnHosts(List<CodeBlock> blocks) {
+        return steps(blocks)
+                .filter(step -> !step.hosts().contains(CodeBlock.CHECKOUT))
+                .flatMap(step -> step.hosts().stream().map(host -> host + ": " + withoutComment(step)))
+                .toList();
+    }
+
+    @Test
+    void continuousIntegrationRunsEveryMakeCommandOfReadme() throws Exception {
+        var scripts = new StringBuilder();
+        for (String file : List.of(".github/workflows/ci.yml", ".ci/run", ".ci/test-parts")) {
+            scripts.append(Files.readString(Path.of(System.getProperty("mfsha.root"), file)));
+        }
+        assertThat(steps(GuideDocument.read("README.md").blocks()).filter(Step::isMakeTarget))
+                .isNotEmpty()
+                .allSatisfy(step -> assertThat(scripts)
+                        .containsPattern("(?m)^[^#\n]*" + withoutComment(step).replace(" ", "( --\\S+)* ") + "\\s"));
+    }
+
+    private static Stream<Step> steps(List<CodeBlock> blocks) {
+        return blocks.stream().flatMap(block -> block.steps(Hosts.TRIO).stream());
+    }
+
+    private static String withoutComment(Step step) {
+        return step.command().replaceFirst(" +#.*", "");
+    }
+
+    @Test
+    void everyCommandInReferenceHasExampleInGuide() throws Exception {
+        List<String> exampleLines = examples();
+        List<String> commands =
+                Files.readAllLines(Path.of(System.getProperty("mfsha.root"), "docs/reference/manual.md")).stream()
+                        .map(HEADING::matcher)
+                        .filter(Matcher::matches)
+                        .map(heading -> heading.group(1))
+                        .toList();
+        assertThat(commands).contains("mfsha status", "mfsha pause", "mfsha resume", "mfsha archive list");
+        assertThat(commands).allSatisfy(command -> assertThat(exampleLines).anyMatch(line -> line.contains(command)));
+    }
+
+    private static List<String> examples() {
+        return GuideLabTest.GUIDE.stream()
+                .flatMap(part -> part.blocks().stream())
+                .filter(block -> !NON_COMMAND_LANGUAGES.contains(block.infoString()))
+                .flatMap(block -> block.text().stream())
+                .toList();
+    }
+
+    @Test
+    void outputComparisonIgnoresNumbersAndElidedText() {
+        var step = new Step(1, List.of("m1"), "mfsha status", List.of("Leader:   m1, epoch 3", "...", "w1  12 ms ago"));
+
+        assertThat(step.firstMissingLine("Leader: m1, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
+                .isEmpty();
+        assertThat(step.firstMissingLine("Leader: m2, epoch 4\nm2 7 ms ago\nw1 250 ms ago"))
+                .contains("Leader:   m1, epoch 3");
+        assertThat(step.firstMissingLine("Leader: m1, epoch 4\nw2 7 ms ago")).contains("w1  12 ms ago");
+    }
+
+    @Test
+    void answersAConfirmationThatFollowsOtherOutput() {
+        var step = new Step(1, List.of("m1"), "mfsha init m2", List.of("...", "Changes:", "Continue? [no]: yes"));
+
+        assertThat(step.input()).isEqualTo("yes\n");
+        assertThat(step.firstMissingLine("Changes:\nContinue? [no]: done")).isEmpty();
+    }
+
+    @Test
+    void usesTextAfterInteractivePromptsAsInput() {
+        List<String> expectedOutput = List.of("Address [10.77.0.100]:", "Others: m2", "This host is m1 of [m1, m2]");
+        var step = new Step(1, List.of("m1"), "mfsha init", expectedOutput);
+
+        assertThat(step.input()).isEqualTo("\nm2\n");
+        assertThat(step.firstMissingLine("Address [10.77.0.100]: Others: This host is m1 of [m1, m2]"))
+                .isEmpty();
+    }
+}

@@ -1,0 +1,19 @@
+package org.mfsha.lab.shortpause;
+
+import org.mfsha.lab.Keepalived;
+import org.mfsha.lab.fixture.Cluster;
+
+/**
+ * Runs {@link ColocatedChunkserverLabTest} with external election, in which the new leader detects the failed host
+ * differently.
+ */
+class ColocatedChunkserverKeepalivedLabTest extends ColocatedChunkserverLabTest {
+    @Override
+    protected Cluster startCluster() throws Exception {
+        return Cluster.start(Cluster.spec().withHosts(2, 0, 2, 2), prepared -> {
+            setLongChunkserverWait(prepared);
+            prepared.setOnCandidates("ELECTION", "external");
+            Keepalived.start(prepared.lab());
+        });
+    }
+}

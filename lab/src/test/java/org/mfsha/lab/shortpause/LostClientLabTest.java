@@ -1,0 +1,155 @@
+package org.mfsha.lab.shortpause;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.fixture.Cluster;
+import org.mfsha.lab.system.Await;
+
+/** Tests that a mount which is gone neither blocks the other mounts nor causes false warnings. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
+@Tag("moosefs")
+class LostClientLabTest extends RecoveryTests {
+    /** More than a mount has threads. */
+    private static final int LOGS = 12;
+
+    /** The proxy waits for the owner of a chunk lock for 81 s. */
+    private static final Duration LOCK_WAIT = Duration.ofMinutes(2);
+
+    /** The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s. */
+    private static final Duration SESSION_LIST_DELAY = Duration.ofSeconds(18);
+
+    /** Runs first, because it expects that no session is reported. */
+    @Test
+    @Order(1)
+    void readerThatHasLeftIsNotReported() throws Exception {
+        awaitRecovery();
+        try (FileChannel log = FileChannel.open(first.resolve("read.log"), CREATE, APPEND)) {
+            append(log, "0").force(true);
+            long disconnections = countEntries("|SESDISCONNECTED(");
+            assertThat(mount("client2").resolve("read.log")).hasContent("0");
+            cluster.lab().kill("client2", new ProcessSelector.Named("mfsmount"));
+            Await.until(
+                    "the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
+            Thread.sleep(SESSION_LIST_DELAY);
+            second = cluster.lab().mount("client2");
+            cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+
+            cluster.lab().powerOff(leader);
+            appendAndAssertNoWarning(log, "a host loss");
+            resetSharedCluster();
+            if (cluster.lab().host(leader).moosefs().version().major() < 4) {
+                Thread.sleep(SESSION_LIST_DELAY); // The new standby has no list yet.
+            }
+            cluster.lab().switchover(Optional.empty());
+            appendAndAssertNoWarning(log, "a switchover");
+        }
+        assertThat(second.resolve("read.log")).hasContent("011");
+    }
+
+    private void appendAndAssertNoWarning(FileChannel log, String event) throws Exception {
+        cluster.awaitLeaderAbove(epoch);
+        long start = System.nanoTime();
+        append(log, "1");
+        System.out.println("an append after " + event + " took " + Duration.ofNanos(System.nanoTime() - start));
+        log.force(true);
+        awaitRecovery();
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("appends-at-risk", "did not reconnect");
+    }
+
+    @Test
+    @Order(2)
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void appendsThatWaitForAnAbsentMountDoNotBlockOtherOperations() throws Exception {
+        awaitRecovery();
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        List<FileChannel> absent = new ArrayList<>();
+        for (int i = 0; i < LOGS; i++) {
+            absent.add(FileChannel.open(first.resolve("service" + i), CREATE, APPEND));
+            append(absent.getLast(), "0").force(true);
+        }
+        long writes = countEntries("|WRITE(");
+        dropOutput("client1", "tcp dport 9422");
+        for (FileChannel log : absent) {
+            append(log, "1");
+        }
+        Await.until("the chunk locks", Cluster.TIMEOUT, () -> countEntries("|WRITE(") >= writes + LOGS);
+        dropOutput("client1", "tcp dport 9421");
+        cluster.lab().powerOff(leader);
+        cluster.awaitLeaderAbove(epoch);
+
+        List<Future<Path>> appends = IntStream.range(0, LOGS)
+                .mapToObj(i -> inBackground(() -> Files.writeString(second.resolve("service" + i), "2", APPEND)))
+                .toList();
+        Duration slowest = Duration.ZERO;
+        while (appends.stream().noneMatch(Future::isDone)) {
+            long start = System.nanoTime();
+            Files.createTempDirectory(second, "unrelated");
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+            slowest = elapsed.compareTo(slowest) > 0 ? elapsed : slowest;
+        }
+        System.out.println("the slowest unrelated operation took " + slowest);
+        Files.createTempDirectory(second, "unrelated");
+
+        assertThat(appends).as("appends that still wait for the absent mount").anyMatch(append -> !append.isDone());
+        Await.until(
+                "the appends that do not wait",
+                Cluster.TIMEOUT,
+                () -> appends.stream().filter(Future::isDone).count() >= LOGS - 7);
+        List<Boolean> overtaken = appends.stream().map(Future::isDone).toList();
+        revertFault("client1");
+        for (int i = 0; i < LOGS; i++) {
+            FileChannel log = absent.get(i);
+            if (overtaken.get(i)) {
+                assertThatThrownBy(() -> log.force(true)).hasMessageContaining("Input/output error");
+                assertThatThrownBy(log::close).isInstanceOf(IOException.class);
+            } else {
+                log.close();
+            }
+        }
+        try (var uncached = cluster.lab().mountTemporarily("client2")) {
+            for (int i = 0; i < LOGS; i++) {
+                appends.get(i).get(LOCK_WAIT.toSeconds(), TimeUnit.SECONDS);
+                assertThat(uncached.path().resolve("service" + i)).hasContent(overtaken.get(i) ? "02" : "012");
+            }
+        }
+        Await.until(
+                "the end of the recovery", LOCK_WAIT, () -> !cluster.recovery().active());
+        String name = "service" + overtaken.indexOf(true);
+        String host = cluster.lab().host("client1").address();
+        cluster.awaitProblem("w1", "appends-at-risk", host);
+        assertThat(cluster.log(standby).lines()).anyMatch(line -> line.contains(name) && line.contains(host));
+        // Only the command looks up the paths. The agent's own status is public.
+        assertThat(cluster.mfsha("w1", "status").output()).contains("/service");
+        assertThat(cluster.mfsha("w1", "status", "--json").output()).doesNotContain("service");
+    }
+
+    private static <T> Future<T> inBackground(Callable<T> call) {
+        var task = new FutureTask<>(call);
+        Thread.ofPlatform().daemon().start(task);
+        return task;
+    }
+}
