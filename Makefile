@@ -21,7 +21,7 @@ MOOSEFS   ?= newest
 LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED \
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
-.PHONY: unit check test-affected host debian lint sanitize fuzz docs readme release tools unit-tools
+.PHONY: unit check host debian lint sanitize fuzz docs readme release tools unit-tools
 .PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos wrong-reads replay simulate clean setup native FORCE
 
 help: ## List the available targets
@@ -56,17 +56,9 @@ check: debian host build ## Run all other tests except the long ones, the linter
 	@scripts/setup --analysis
 	@scripts/test check
 
-test-all: debian host ## Run the long tests, or only some parts of ten minutes (PART='NAME...', see .ci/test-parts; root)
+test-all: debian host ## Run or continue the long tests of this commit (ONLY='SUITE or CLASS...', NEW=1, root)
 	@scripts/setup --tests
-	@scripts/test parts $(PART) >/dev/null
-	@$(MAKE) --no-print-directory build
-	@scripts/test long $(PART)
-
-test-affected: ## Print and run the parts of test-all that the changes since a commit can affect (SINCE=commit, root)
-	@[ -n '$(SINCE)' ] || { echo "make test-affected: name a commit, for example with SINCE=origin/main" >&2; exit 1; }
-	@parts=$$(scripts/test affected '$(SINCE)'); \
-	    echo "$${parts:-No long test is affected by the changes since $(SINCE).}"; \
-	    [ -z "$$parts" ] || $(MAKE) --no-print-directory test-all PART="$$(cut -d ' ' -f 1 <<<"$$parts" | xargs)"
+	@scripts/test long $(if $(filter-out 0,$(NEW)),--new) $(ONLY)
 
 sanitize: ## Test the interposer and the replication library with AddressSanitizer, ThreadSanitizer and UndefinedBehaviorSanitizer
 	@scripts/setup --analysis

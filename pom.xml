@@ -375,6 +375,17 @@
         </plugins>
       </build>
     </profile>
+    <!-- `make test-all` runs each class in its own JVM, and without Maven; see scripts/testrun/suites.py. -->
+    <profile>
+      <id>console</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-console</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- Writes MODULE/target/site/jacoco, and enforces the floors in each module's pom. They assume a run as root. -->
     <profile>
       <id>coverage</id>

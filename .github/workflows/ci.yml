@@ -49,43 +49,30 @@ jobs:
             build/test
             build/fuzzers/*.log
 
-  parts:
+  long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    outputs:
-      names: ${{ steps.list.outputs.names }}
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - id: list
-        run: python3 scripts/test parts | jq --raw-input --null-input --raw-output '"names=\([inputs | split(" ")[0]])"' >>"$GITHUB_OUTPUT"
-        shell: bash
-
-  long:
-    needs: parts
-    runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 330
     strategy:
       fail-fast: false
       matrix:
         debian: [12, 13]
-        part: ${{ fromJSON(needs.parts.outputs.names) }}
     container:
       image: debian:${{ matrix.debian }}
       options: --privileged --init
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with: {fetch-depth: 0} # The part "upgrade" builds the previous release from the history.
+        with: {fetch-depth: 0} # A test builds the previous release from the history.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # Some parts install the packages on older systems, whose C library Debian's JDK does not support.
+      # Some tests install the packages on older systems, whose C library Debian's JDK does not support.
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: 25}
-      - run: make test-all PART=${{ matrix.part }}
-      - if: failure()
+      - run: make test-all
+      - if: always()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: logs-debian-${{ matrix.debian }}-${{ matrix.part }}
+          name: long-tests-debian-${{ matrix.debian }}
           path: |
             build/*.log
             build/test

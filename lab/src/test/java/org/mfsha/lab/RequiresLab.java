@@ -7,6 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.mfsha.lab.fixture.TimeProfile;
 
 /**
  * Marks a test class that needs a lab. If the prerequisites are missing, its tests are skipped and the reason is
@@ -15,6 +16,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
-@ExtendWith(LabCondition.class)
+@ExtendWith({LabCondition.class, TimeProfile.class})
 @Timeout(180)
 public @interface RequiresLab {}

@@ -189,7 +189,7 @@ class AnsibleLabTest {
     }
 
     private static void sample(Set<String> commandLines) {
-        ProcessHandle.allProcesses().forEach(process -> {
+        ProcessHandle.current().descendants().forEach(process -> {
             try {
                 commandLines.add(Files.readString(Path.of("/proc/" + process.pid() + "/cmdline"), ISO_8859_1));
             } catch (IOException _) {

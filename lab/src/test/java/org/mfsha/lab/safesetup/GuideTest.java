@@ -111,7 +111,7 @@ final class GuideTest {
     @Test
     void continuousIntegrationRunsEveryMakeCommandOfReadme() throws Exception {
         var scripts = new StringBuilder();
-        for (String file : List.of(".github/workflows/ci.yml", ".ci/run", ".ci/test-parts")) {
+        for (String file : List.of(".github/workflows/ci.yml", ".ci/run", "scripts/testrun/suites.py")) {
             scripts.append(Files.readString(Path.of(System.getProperty("mfsha.root"), file)));
         }
         assertThat(steps(GuideDocument.read("README.md").blocks()).filter(Step::isMakeTarget))

@@ -36,7 +36,7 @@ final class PackageFile {
     static Path previousRelease() throws IOException {
         return find(directory().resolveSibling("previous-release"), ".deb")
                 .orElseThrow(() -> new IOException(
-                        "the previous release is missing: run `make test-all PART=upgrade`"));
+                        "the previous release is missing: run `make test-all ONLY=ReleaseUpgradeLabTest`"));
     }
 
     private static Optional<Path> find(Path directory, String suffix) throws IOException {

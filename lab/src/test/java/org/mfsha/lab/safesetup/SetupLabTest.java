@@ -220,7 +220,9 @@ class SetupLabTest {
         assertServes();
     }
 
+    /** MooseFS 4 writes entries by itself, so its agent notices the restore even without the check that this tests. */
     @Test
+    @Tag("only-moosefs3")
     void mistakesBeforeTheAdoptionDoNotChangeWhichMetadataIsServed() throws Exception {
         install("w1");
         shell("m2", "cd /usr/share/doc/moosefs-master/examples; cp mfsmaster.cfg mfsexports.cfg /etc/mfs/");

@@ -1,5 +1,5 @@
 /**
- * Tests that the packages, the guides, the adoption, upgrades and leaving work as described. Tests that need systemd
+ * Tests that installing, adopting, upgrading and removing mfsha work as the guides describe. Tests that need systemd
  * run on disposable copies of this system, which are booted in namespaces.
  */
 package org.mfsha.lab.safesetup;
