@@ -2,7 +2,6 @@ package org.mfsha.agent.cluster.status;
 
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -29,6 +28,20 @@ import tools.jackson.jr.ob.JSON;
  * Thread-safe.
  */
 public final class RecordJson {
+    /**
+     * The components of each record type. {@link Class#getRecordComponents} returns new accessors on every call, and
+     * the first use of an accessor is slow.
+     */
+    private static final ClassValue<List<RecordComponent>> COMPONENTS = new ClassValue<>() {
+        @Override
+        protected List<RecordComponent> computeValue(Class<?> type) {
+            List<RecordComponent> components = List.of(type.getRecordComponents());
+            // The record may be package-private.
+            components.forEach(component -> component.getAccessor().setAccessible(true));
+            return components;
+        }
+    };
+
     private RecordJson() {}
 
     /** Converts a record to a map whose keys are in component order. */
@@ -37,7 +50,7 @@ public final class RecordJson {
             return toMap(ProblemJson.of(problem));
         }
         Map<String, Object> members = new LinkedHashMap<>();
-        for (RecordComponent component : record.getClass().getRecordComponents()) {
+        for (RecordComponent component : COMPONENTS.get(record.getClass())) {
             Object value = valueOf(component, record);
             if (!value.equals(Optional.empty())) {
                 members.put(component.getName(), toJsonValue(value));
@@ -48,9 +61,7 @@ public final class RecordJson {
 
     private static Object valueOf(RecordComponent component, Record record) {
         try {
-            Method accessor = component.getAccessor();
-            accessor.setAccessible(true); // The record may be package-private.
-            return accessor.invoke(record);
+            return component.getAccessor().invoke(record);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not read component " + component + " of " + record.getClass(), e);
         }
@@ -89,14 +100,14 @@ public final class RecordJson {
             return type.cast(read(ProblemJson.class, parsed).toProblem());
         }
         Map<?, ?> members = expect(Map.class, type.getSimpleName(), parsed);
-        RecordComponent[] components = type.getRecordComponents();
-        Object[] values = Arrays.stream(components)
+        List<RecordComponent> components = COMPONENTS.get(type);
+        Object[] values = components.stream()
                 .map(component ->
                         value(component.getGenericType(), component.getName(), members.get(component.getName())))
                 .toArray();
         try {
             Constructor<R> constructor = type.getDeclaredConstructor(
-                    Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
+                    components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new));
             constructor.setAccessible(true);
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {
