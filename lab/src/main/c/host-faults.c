@@ -32,6 +32,9 @@ struct faults {
 /* The constants of HostFaults.Directory. */
 enum { DIRECTORY_WORKING, DIRECTORY_SILENT, DIRECTORY_FAILING };
 
+/* A blocked call checks this often whether its fault has been removed. */
+enum { POLL_MILLIS = 10 };
+
 static struct faults no_faults;
 static volatile struct faults *faults = &no_faults;
 
@@ -75,7 +78,8 @@ int unlink(const char *path) {
     if (millis == 0 || strstr(path, "/chunk_") == NULL)
         return unlinkat(AT_FDCWD, path, 0);
     __atomic_fetch_add(&faults->running_deletions, 1, __ATOMIC_SEQ_CST);
-    delay(millis);
+    for (; millis > 0 && faults->deletion_millis != 0; millis -= POLL_MILLIS)
+        delay(POLL_MILLIS);
     int result = unlinkat(AT_FDCWD, path, 0);
     __atomic_fetch_sub(&faults->running_deletions, 1, __ATOMIC_SEQ_CST);
     return result;
@@ -114,7 +118,7 @@ static char *no_members[] = {NULL};
 
 static enum nss_status ask_directory(int matches, int *error) {
     while (faults->directory_state == DIRECTORY_SILENT)
-        delay(10);
+        delay(POLL_MILLIS);
     if (faults->directory_state == DIRECTORY_FAILING) {
         *error = ECONNREFUSED;
         return NSS_STATUS_UNAVAIL;

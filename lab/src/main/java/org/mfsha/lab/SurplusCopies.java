@@ -63,14 +63,15 @@ public final class SurplusCopies {
     }
 
     /**
-     * Makes the disks fast again, and has mfsmaster examine half of the files as soon as it may. Its chunk loop would
-     * do so within five minutes. A false copy then destroys a real one in that half, and stays listed in the other.
+     * Has mfsmaster examine half of the files as soon as it may, and makes the disks fast again. Its chunk loop would
+     * examine them within five minutes. A false copy then destroys a real one in that half, and stays listed in the
+     * other.
      */
     public void examineSoon() throws IOException, InterruptedException {
-        setDelay(Duration.ZERO);
         for (int goal = 1; goal < chunkservers.size(); goal++) {
             setGoal(goal, "b", files(goal).subList(0, FILES_PER_GOAL / 2));
         }
+        setDelay(Duration.ZERO);
     }
 
     /** Returns the number of slow deletions that are in progress. */

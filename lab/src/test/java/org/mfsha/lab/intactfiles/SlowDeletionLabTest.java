@@ -28,7 +28,9 @@ import org.mfsha.lab.fixture.Cluster;
 @Tag("long")
 class SlowDeletionLabTest {
     private static final int TAKEOVERS = Integer.getInteger("mfsha.takeovers", 1);
-    private static final Duration PER_DELETION = Duration.ofSeconds(5);
+
+    /** The test ends the deletions long before this time. */
+    private static final Duration PER_DELETION = Duration.ofMinutes(10);
 
     private interface Takeover {
         void run(AgentStatus leader) throws Exception;
@@ -48,8 +50,11 @@ class SlowDeletionLabTest {
         surplus.startDeleting(PER_DELETION);
         takeover.run(leader);
         cluster.awaitLeaderAbove(leader.epoch());
+        cluster.lab().awaitChunkserverDisks(Cluster.TIMEOUT);
 
-        assertThat(surplus.running()).as("deletions that outlast the takeover").isPositive();
+        assertThat(surplus.running())
+                .as("deletions that outlast the registration")
+                .isPositive();
         surplus.examineSoon();
         assertThat(surplus.verifyAndRemove()).isEmpty();
     }
