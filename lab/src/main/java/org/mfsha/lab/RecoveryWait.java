@@ -20,7 +20,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 public final class RecoveryWait {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Limits the load that polling puts on a master under measurement. */
+    /** Unlike that of {@link Await}, this interval does not grow, because benchmarks report the observed times. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
     /**
@@ -72,12 +72,15 @@ public final class RecoveryWait {
 
     private static List<Progress> await(RecoveryWait recovery, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
-        try {
-            Await.until("chunk registration", timeout, recovery::poll);
-        } catch (TimeoutException timedOut) {
-            throw new TimeoutException(timedOut.getMessage() + "; last progress: "
-                    + (recovery.progress.isEmpty() ? "none" : recovery.progress.getLast()) + "; last error: "
-                    + recovery.lastError);
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!recovery.poll()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new TimeoutException("timed out after " + timeout.toMillis()
+                        + " ms waiting for chunk registration; last progress: "
+                        + (recovery.progress.isEmpty() ? "none" : recovery.progress.getLast()) + "; last error: "
+                        + recovery.lastError);
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
         return List.copyOf(recovery.progress);
     }
@@ -104,7 +107,6 @@ public final class RecoveryWait {
         } catch (IOException unavailable) {
             lastError = unavailable.toString(); // Expected while the master starts or is overloaded.
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         return false;
     }
 

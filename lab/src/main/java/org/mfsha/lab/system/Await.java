@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 
 /**
  * Waits for conditions that can only be polled, with a timeout. The polling interval grows with the elapsed time, so
@@ -15,16 +16,13 @@ import java.util.concurrent.TimeoutException;
  */
 public final class Await {
     private static final long MIN_INTERVAL_MILLIS = 10;
+
+    /** A slow probe raises this limit to {@link #PAUSE_PER_PROBE} times its duration, to spare a busy machine. */
     private static final long MAX_INTERVAL_MILLIS = 100;
 
-    private Await() {}
+    private static final int PAUSE_PER_PROBE = 3;
 
-    /** Polls for a value that may not be available yet. */
-    @FunctionalInterface
-    public interface ValueProbe<T> {
-        /** Returns the value, or empty if it is not available yet. */
-        Optional<T> poll() throws IOException, InterruptedException;
-    }
+    private Await() {}
 
     /** A condition that can be polled. */
     @FunctionalInterface
@@ -33,22 +31,42 @@ public final class Await {
         boolean holds() throws IOException, InterruptedException;
     }
 
+    /** Reads a value that changes over time. */
+    @FunctionalInterface
+    public interface Probe<T> {
+        /** Returns the current value. */
+        T poll() throws IOException, InterruptedException;
+    }
+
     /** Polls until a value is available, and returns it. */
-    public static <T> T value(String description, Duration timeout, ValueProbe<T> probe)
+    public static <T> T value(String description, Duration timeout, Probe<Optional<T>> probe)
             throws IOException, InterruptedException, TimeoutException {
+        return lastValue(timeout, probe, Optional::isPresent)
+                .orElseThrow(() -> new TimeoutException(
+                        "timed out after " + timeout.toMillis() + " ms waiting for " + description));
+    }
+
+    /**
+     * Polls until a value is as expected or the timeout has expired, and returns the last value. The caller must check
+     * it, and can then show how it differs.
+     */
+    public static <T> T lastValue(Duration timeout, Probe<T> probe, Predicate<T> isExpected)
+            throws IOException, InterruptedException {
         long start = System.nanoTime();
         while (true) {
-            Optional<T> result = probe.poll();
-            if (result.isPresent()) {
-                return result.get();
+            long polledAt = System.nanoTime();
+            T value = probe.poll();
+            long now = System.nanoTime();
+            if (isExpected.test(value) || now - start > timeout.toNanos()) {
+                return value;
             }
-            long waited = System.nanoTime() - start;
-            if (waited > timeout.toNanos()) {
-                throw new TimeoutException("timed out after " + timeout.toMillis() + " ms waiting for " + description);
-            }
-            TimeUnit.MILLISECONDS.sleep(
-                    Math.clamp(TimeUnit.NANOSECONDS.toMillis(waited) / 10, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS));
+            TimeUnit.MILLISECONDS.sleep(intervalMillis(now - start, now - polledAt));
         }
+    }
+
+    private static long intervalMillis(long waitedNanos, long probeNanos) {
+        long limit = Math.max(MAX_INTERVAL_MILLIS, PAUSE_PER_PROBE * TimeUnit.NANOSECONDS.toMillis(probeNanos));
+        return Math.clamp(TimeUnit.NANOSECONDS.toMillis(waitedNanos) / 10, MIN_INTERVAL_MILLIS, limit);
     }
 
     /** Polls until the condition holds. */

@@ -5,6 +5,7 @@ import static org.mfsha.lab.safesetup.GuideLabTest.OPERATIONS;
 import static org.mfsha.lab.safesetup.GuideLabTest.SETUP_OPTIONS;
 import static org.mfsha.lab.safesetup.GuideLabTest.TROUBLESHOOTING;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.fixture.SmallCluster;
 import org.mfsha.lab.system.Await;
 
 /**
@@ -29,7 +31,7 @@ import org.mfsha.lab.system.Await;
 class FirstMonthLabTest {
     private static final GuideDocument QUICK_START = GuideLabTest.GUIDE.getFirst();
 
-    /** MooseFS needs a pass of its chunk loop, which takes five minutes, to replace a missed copy. */
+    /** MooseFS needs a pass of its chunk loop to replace a missed copy. */
     private static final Duration REPLICATION_TIMEOUT = Duration.ofMinutes(8);
 
     /** Writes files and a log, and records on the local disk what fsync has confirmed, and any error. */
@@ -91,6 +93,7 @@ class FirstMonthLabTest {
     void nothingFailsOrIsLostAndNoWarningRemains(@TempDir Path directory) throws Exception {
         hosts = Hosts.boot(directory, PackageFile.built(".deb"), Hosts.TRIO);
         hosts.startPlainMooseFs();
+        shortenChunkLoop();
         onEveryHost(INSTALL_APPLICATION);
         runner = new GuideRunner(hosts);
 
@@ -99,6 +102,12 @@ class FirstMonthLabTest {
         loseAndReplaceLeader();
         cutPowerAndBootTheOldDisk();
         leave();
+    }
+
+    /** A pass would take five minutes. */
+    private void shortenChunkLoop() throws Exception {
+        long seconds = SmallCluster.CHUNK_LOOP.toSeconds();
+        shell("m1", "echo 'CHUNKS_LOOP_MIN_TIME = " + seconds + "' >>/etc/mfs/mfsmaster.cfg; mfsmaster reload");
     }
 
     private void followQuickStart() throws Exception {
@@ -223,11 +232,8 @@ class FirstMonthLabTest {
 
     private void awaitStatus(String name, String regex) throws Exception {
         var expected = Pattern.compile(regex);
-        long deadline = System.nanoTime() + REPLICATION_TIMEOUT.toNanos();
-        String status;
-        do {
-            status = shell(name, "sleep 1; mfsha status || true"); // The status has no event to wait for.
-        } while (!expected.matcher(status).find() && System.nanoTime() - deadline < 0);
+        String status =
+                Await.lastValue(REPLICATION_TIMEOUT, () -> shell(name, "mfsha status || true"), expected.asPredicate());
         assertThat(status).containsPattern(expected);
     }
 
@@ -257,7 +263,7 @@ class FirstMonthLabTest {
         }
     }
 
-    private String shell(String name, String script) throws Exception {
+    private String shell(String name, String script) throws IOException, InterruptedException {
         return hosts.machine(name).run("bash", "-ec", script);
     }
 }

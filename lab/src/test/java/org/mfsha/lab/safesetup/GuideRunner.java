@@ -13,6 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /** Runs the commands of a {@link GuideDocument} on the hosts, as an operator would. Not thread-safe. */
@@ -78,12 +79,9 @@ final class GuideRunner {
     List<String> alarms(String chapter) throws Exception {
         hosts.awaitSteadyState();
         List<String> found = new ArrayList<>();
-        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
         for (String host : hosts.names()) {
-            String alarms;
-            do {
-                alarms = hosts.machine(host).run("bash", "-c", LIST_ALARMS);
-            } while (!alarms.isEmpty() && System.nanoTime() - deadline < 0);
+            String alarms = Await.lastValue(
+                    RETRY_TIMEOUT, () -> hosts.machine(host).run("bash", "-c", LIST_ALARMS), String::isEmpty);
             alarms += takeNewErrors(host);
             if (!alarms.isEmpty()) {
                 found.add(host + " after \"" + chapter + "\":\n" + alarms);
@@ -132,18 +130,16 @@ final class GuideRunner {
     private Optional<String> runOn(GuideDocument document, Step step, String host)
             throws IOException, InterruptedException {
         String command = substituteExamples(step.command());
-        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
-        while (true) {
-            Commands.Result result = hosts.machine(host)
-                    .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command);
-            Optional<String> failure = deviation(step, result);
-            if (failure.isEmpty() || !isReadOnly(step) || System.nanoTime() > deadline) {
-                System.out.println("[root@" + host + " ~]# " + command + "\n" + result.output());
-                failure.ifPresent(reason -> System.out.println("DEVIATION in line " + step.line() + ": " + reason));
-                return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command
-                        + "\n" + reason + "\n" + result.output());
-            }
-        }
+        Commands.Result result = Await.lastValue(
+                isReadOnly(step) ? RETRY_TIMEOUT : Duration.ZERO,
+                () -> hosts.machine(host)
+                        .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command),
+                attempt -> deviation(step, attempt).isEmpty());
+        Optional<String> failure = deviation(step, result);
+        System.out.println("[root@" + host + " ~]# " + command + "\n" + result.output());
+        failure.ifPresent(reason -> System.out.println("DEVIATION in line " + step.line() + ": " + reason));
+        return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command + "\n"
+                + reason + "\n" + result.output());
     }
 
     private Optional<String> deviation(Step step, Commands.Result result) {
