@@ -36,7 +36,7 @@ import org.mfsha.lab.system.Commands;
  */
 @Tag("long")
 @RequiresLab
-@Timeout(1_800)
+@Timeout(3_600)
 class AnsibleLabTest {
     private static final Map<String, Integer> UNCHANGED = Map.of("m1", 0, "m2", 0, "w1", 0);
     private static final String KEY = "/etc/mfs/mfsha.key";
@@ -120,16 +120,15 @@ class AnsibleLabTest {
         playbook.write("group_vars/mfsha_candidates.yml", "mfsha_virtual_ip: 10.77.0.100/24, 10.79.0.100/24");
     }
 
-    /** The remote standby never runs, so all later runs show that they do not wait for it. */
-    private void createClusterWithRemoteStandby() throws Exception {
-        prepareNewCluster();
-        playbook.run();
-        onEveryHost(STOP_AND_ADD_REMOTE_STANDBY);
-        playbook.run("-e", "mfsha_start_cluster=true");
+    @Test
+    void createsRestartsChangesAndRepairsOneCluster() throws Exception {
+        createOneCluster();
+        restartStoppedClusterWithRemoteStandby();
+        changeSettings();
+        replaceWipedNodes();
     }
 
-    @Test
-    void createsOneClusterAndRestartsIt() throws Exception {
+    private void createOneCluster() throws Exception {
         prepareNewCluster();
         assertThat(checkMode()).contains("Would create a cluster", "Would join the cluster of m1");
         assertRefused("Do not use --limit", "--limit", "m1,m2");
@@ -145,10 +144,9 @@ class AnsibleLabTest {
         assertThat(Playbook.changes(checkMode())).isEqualTo(UNCHANGED);
 
         assertThat(shell(status().leader().orElseThrow(), "ip address")).contains("10.77.0.100/24", "10.79.0.100/24");
-
-        restartStoppedClusterWithRemoteStandby();
     }
 
+    /** The remote standby never runs, so all later runs show that they do not wait for it. */
     private void restartStoppedClusterWithRemoteStandby() throws Exception {
         assertRefused("A node cannot be renamed", "-e", "mfsha_node_name={{inventory_hostname}}x");
         onEveryHost(STOP_AND_ADD_REMOTE_STANDBY);
@@ -198,9 +196,7 @@ class AnsibleLabTest {
         });
     }
 
-    @Test
-    void changesSettings() throws Exception {
-        createClusterWithRemoteStandby();
+    private void changeSettings() throws Exception {
         assertRefused("cannot change it safely", "-e", "{mfsha_settings: {DATA_PATH: /srv/mfsha}}");
         assertRefused("did you mean LOG_LEVEL?", "-e", "{mfsha_settings: {LOG_LEVL: debug}}");
 
@@ -233,9 +229,7 @@ class AnsibleLabTest {
     }
 
     /** Wipes the first candidate, on which the role would create a new cluster, and then the witness. */
-    @Test
-    void replacesWipedNodes() throws Exception {
-        createClusterWithRemoteStandby();
+    private void replaceWipedNodes() throws Exception {
         String key = Files.readString(hosts.machine("m2").file(KEY));
         shell("m1", "mfsha step-down && systemctl disable --now mfsha && rm -r /var/lib/mfsha");
         shell("m1", "systemctl start mfsha && systemctl stop mfsha"); // The agent creates a blank voter state.

@@ -115,7 +115,7 @@ class SetupLabTest {
         assertThat(failure("echo no | " + INIT)).contains("cancelled");
         assertThat(state()).isEqualTo(before);
 
-        shell("m2", "echo root:secret | chpasswd -c SHA512; sed -i '1i printf Welcome' /root/.bashrc");
+        shell("m2", "echo root:secret | chpasswd -c SHA512; echo 'printf Welcome' >/root/.bashrc");
         shell("m1", REQUIRE_PASSWORD);
         assertThat(shell("m1", "echo yes | SSH_ASKPASS=/root/answer SSH_ASKPASS_REQUIRE=force " + INIT))
                 .contains(READY, "backup job");
