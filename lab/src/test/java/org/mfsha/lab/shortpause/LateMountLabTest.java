@@ -134,10 +134,7 @@ class LateMountLabTest extends LostReplyTests {
         changeFiles("between");
         overtake("between.log");
         cluster.restoreSteadyState();
-        if (cluster.lab().host(leader).moosefs().version().major() == 3) {
-            // The standby asks every 15 s which sessions are connected, and no status shows that it has the list.
-            Thread.sleep(Duration.ofSeconds(20));
-        }
+        cluster.awaitSessionList(leader);
         if (isSwitchover) {
             cluster.lab().switchover(Optional.of(leader));
         } else {

@@ -39,8 +39,8 @@ class LostClientLabTest extends RecoveryTests {
     /** The proxy waits for the owner of a chunk lock for 81 s. */
     private static final Duration LOCK_WAIT = Duration.ofMinutes(2);
 
-    /** The changelog has whole seconds, and with MooseFS 3 a standby polls the sessions every 15 s. */
-    private static final Duration SESSION_LIST_DELAY = Duration.ofSeconds(18);
+    /** A mount has left only if it did so clearly before the takeover, because the changelog has whole seconds. */
+    private static final Duration ABSENCE = Duration.ofSeconds(5);
 
     /** Runs first, because it expects that no session is reported. */
     @Test
@@ -54,16 +54,15 @@ class LostClientLabTest extends RecoveryTests {
             cluster.lab().kill("client2", new ProcessSelector.Named("mfsmount"));
             Await.until(
                     "the disconnections", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
-            Thread.sleep(SESSION_LIST_DELAY);
+            cluster.awaitSessionList(standby);
+            Thread.sleep(ABSENCE);
             second = cluster.lab().mount("client2");
             cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
 
             cluster.lab().powerOff(leader);
             appendAndAssertNoWarning(log, "a host loss");
             resetSharedCluster();
-            if (cluster.lab().host(leader).moosefs().version().major() < 4) {
-                Thread.sleep(SESSION_LIST_DELAY); // The new standby has no list yet.
-            }
+            cluster.awaitSessionList(standby);
             cluster.lab().switchover(Optional.empty());
             appendAndAssertNoWarning(log, "a switchover");
         }

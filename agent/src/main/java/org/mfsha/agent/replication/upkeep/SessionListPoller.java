@@ -45,6 +45,7 @@ public final class SessionListPoller implements HotStandbyTask {
             ClientList list = MasterProbe.over(socket, QUERY_TIMEOUT).clients();
             standby.onConnectedSessions(
                     list.clients().stream().map(ClientList.Client::session).collect(Collectors.toSet()), seconds);
+            LOG.log(Level.DEBUG, "received the list of connected sessions from mfsmaster at {0}", master);
         } catch (IOException e) {
             // An unreachable master is reported as a problem. Without a list, a takeover renews every session.
             LOG.log(Level.DEBUG, "could not list the sessions of mfsmaster at {0}: {1}", master, e.getMessage());
