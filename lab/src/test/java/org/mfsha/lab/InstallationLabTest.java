@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @RequiresLab
 @Tag("long")
-@Tag("moosefs")
 @Timeout(120)
 class InstallationLabTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -31,6 +30,7 @@ class InstallationLabTest {
     }
 
     @Test
+    @Tag("moosefs")
     void registersTwoCopiesOfEveryChunkAndServesSampleFiles() throws Exception {
         try (Lab lab = Lab.up(spec(3))) {
             assertThat(RecoveryWait.awaitRegistration(lab, TIMEOUT).getLast().unregisteredCopies())

@@ -42,7 +42,6 @@ import org.mfsha.lab.system.Commands;
  * property {@code mfsha.takeovers} sets the number of rounds under load.
  */
 @RequiresLab
-@Tag("moosefs")
 class LostChunkCommandsLabTest {
     private static final int ROUNDS = Integer.getInteger("mfsha.takeovers", 1);
     private static final long CHUNK = 1 << 26;
@@ -229,6 +228,7 @@ class LostChunkCommandsLabTest {
     }
 
     @Test
+    @Tag("moosefs")
     void switchoverUndoesEveryKindOfLostOperationAlsoInClonesAndLaterSnapshots() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 1))) {
             AgentStatus leader = cluster.leader();
@@ -303,6 +303,7 @@ class LostChunkCommandsLabTest {
     }
 
     @Test
+    @Tag("moosefs")
     @Tag("long")
     void filesWithOneCopyOnLostHostKeepTheirPreviousChunks() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1))) {
@@ -342,6 +343,7 @@ class LostChunkCommandsLabTest {
 
     /** The repair follows docs/how-to/troubleshooting.md. */
     @Test
+    @Tag("moosefs")
     @Tag("long")
     void lostDuplicationIsReportedAndRecoverableIfFirewallHidesAllChunkservers() throws Exception {
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 2, 1))) {

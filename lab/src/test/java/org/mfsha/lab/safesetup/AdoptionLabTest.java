@@ -33,7 +33,6 @@ import org.mfsha.lab.system.HostProcess;
  * Tests the conversion of a single-master MooseFS installation into a cluster. All files must survive, and the original
  * metadata must remain unchanged.
  */
-@Tag("moosefs")
 @RequiresLab
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AdoptionLabTest {
@@ -69,6 +68,7 @@ class AdoptionLabTest {
     }
 
     @Test
+    @Tag("moosefs")
     void filesSurviveAdoptionAndTakeoverAndOriginalMetadataIsUnchanged() throws Exception {
         prepare("m1");
         Map<String, String> before = contents(cluster.lab().host("m1").var("mfs"));

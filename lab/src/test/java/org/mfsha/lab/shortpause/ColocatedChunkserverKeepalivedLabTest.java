@@ -1,5 +1,7 @@
 package org.mfsha.lab.shortpause;
 
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.fixture.Cluster;
 
@@ -15,5 +17,13 @@ class ColocatedChunkserverKeepalivedLabTest extends ColocatedChunkserverLabTest 
             prepared.setOnCandidates("ELECTION", "external");
             Keepalived.start(prepared.lab());
         });
+    }
+
+    /** Unlike the inherited test, this one is not repeated with MooseFS 3, which plays no part in the election. */
+    @Test
+    @Timeout(55)
+    @Override
+    void readsAndWritesDoNotWaitForChunkserverOnFailedHost() throws Exception {
+        loseLeaderWithItsChunkserver();
     }
 }

@@ -18,7 +18,6 @@ import org.mfsha.lab.system.Commands;
 
 /** Tests a typical small cluster in which one of three chunkservers runs on the leader's host and fails with it. */
 @Tag("long")
-@Tag("moosefs")
 class ColocatedChunkserverLabTest extends TwoMountsTests {
     private static final int FILES = 12;
 
@@ -34,8 +33,13 @@ class ColocatedChunkserverLabTest extends TwoMountsTests {
     }
 
     @Test
+    @Tag("moosefs")
     @Timeout(55)
     void readsAndWritesDoNotWaitForChunkserverOnFailedHost() throws Exception {
+        loseLeaderWithItsChunkserver();
+    }
+
+    final void loseLeaderWithItsChunkserver() throws Exception {
         cluster.lab().addChunkserver(leader, 1);
         Path disk = cluster.lab().host(leader).var("hdd");
         int written = 0;

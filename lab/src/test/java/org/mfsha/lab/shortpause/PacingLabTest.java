@@ -15,7 +15,6 @@ import org.mfsha.lab.system.Await;
 
 /** Tests the pacing of chunk registration with enough chunks for it to last a few seconds. */
 @Tag("long")
-@Tag("moosefs")
 class PacingLabTest extends TwoMountsTests {
     @Override
     protected Cluster startCluster() throws Exception {
@@ -23,6 +22,7 @@ class PacingLabTest extends TwoMountsTests {
     }
 
     @Test
+    @Tag("moosefs")
     void pacesForABusyClientUnlessItIsMooseFs3() throws Exception {
         assertThat(switchOverAndObservePacing())
                 .isEqualTo(MooseFs.selected().version().major() > 3);

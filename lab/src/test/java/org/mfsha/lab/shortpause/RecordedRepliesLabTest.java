@@ -27,7 +27,6 @@ import org.mfsha.lab.system.Await;
 
 /** Tests that a resent change of a name gets its original reply after a takeover, and that no other request does. */
 @Tag("long")
-@Tag("moosefs")
 class RecordedRepliesLabTest extends LostReplyTests {
     /** The replies to SYMLINK, MKNOD, MKDIR, UNLINK, RMDIR, RENAME, LINK, UNDEL, PURGE, SNAPSHOT and CREATE. */
     private static final String CHANGE_REPLIES = "{ 415, 417, 419, 421, 423, 425, 427, 459, 461, 469, 483 }";
@@ -57,6 +56,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
     }
 
     @Test
+    @Tag("moosefs")
     void everyKindOfChangeSucceedsAfterAHostLoss() throws Exception {
         long file = inode(Files.createFile(home.resolve("file")));
         Files.createFile(home.resolve("unlink, 100%"));
@@ -123,6 +123,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
 
     /** With a directory as its destination, mfsmakesnapshot does not look up the name that it creates. */
     @Test
+    @Tag("moosefs")
     void newRequestsThatEqualAnsweredOnesAreExecuted() throws Exception {
         Files.createFile(home.resolve("file"));
         Files.createFile(home.resolve("removed"));
@@ -154,6 +155,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
 
     /** The changes come from several threads of one mount, and each reply waits behind the earlier ones. */
     @Test
+    @Tag("moosefs")
     void changesThatOnlyTheKilledMasterHasLoggedSucceed() throws Exception {
         useMode("strict");
         // With these caches, a removal needs no lookup, whose reply would wait too.
@@ -183,6 +185,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
     }
 
     @Test
+    @Tag("moosefs")
     void changesSucceedIfTheMountsReturnOnlyAfterASecondTakeover() throws Exception {
         Files.createFile(home.resolve("old"));
         add("CREATE(@,mkdir,", in -> Files.createDirectory(in.resolve("mkdir")));

@@ -37,7 +37,6 @@ import org.mfsha.moosefs.takeover.clients.InheritedState;
  * Tests the recovery proxy with real daemons. Frozen chunkservers prolong the recovery for as long as a test needs. The
  * exports admit only the clients' own addresses, so every test also verifies that the proxy preserves source addresses.
  */
-@Tag("moosefs")
 class RecoveryLabTest extends RecoveryTests {
     /**
      * Shorter than the 10 s for which a mount sleeps after a reply that lists no chunk copies (readdata.c). Applies
@@ -48,6 +47,7 @@ class RecoveryLabTest extends RecoveryTests {
     private static final String CONTENT = "content";
 
     @Test
+    @Tag("moosefs")
     void delaysOnlyRequestsThatNeedChunkserversThenHandsOverAllClients() throws Exception {
         Path shared = Files.createDirectory(first.resolve("shared"));
         Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -117,6 +117,7 @@ class RecoveryLabTest extends RecoveryTests {
     }
 
     @Test
+    @Tag("moosefs")
     void keepsAnAppendThatWasStillBufferedAtTheTakeover() throws Exception {
         assertKeepsBufferedAppend("log", () -> {
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
@@ -126,6 +127,7 @@ class RecoveryLabTest extends RecoveryTests {
 
     @Tag("long")
     @Test
+    @Tag("moosefs")
     void keepsABufferedAppendAndADelayedReadThroughASecondTakeover() throws Exception {
         Path cold = writeFiles("twice", 1).getFirst();
         List<Future<String>> read = new ArrayList<>();
@@ -149,6 +151,7 @@ class RecoveryLabTest extends RecoveryTests {
      */
     @Tag("long")
     @Test
+    @Tag("moosefs")
     void writeTakesItsLockOverAfterTwoCrashesWhileAnotherMountHasTheFileOpen() throws Exception {
         awaitRecovery();
         Files.writeString(first.resolve("locked"), "old");
@@ -192,6 +195,7 @@ class RecoveryLabTest extends RecoveryTests {
     /** From its third failure on, a write sleeps for 0.6 s or more without a lock or a request (writedata.c). */
     @Tag("long")
     @ParameterizedTest
+    @Tag("moosefs")
     @ValueSource(booleans = {false, true})
     void keepsABufferedAppendWhoseWriteFailsRepeatedly(boolean beforeTakeover) throws Exception {
         awaitRecovery();
@@ -224,6 +228,7 @@ class RecoveryLabTest extends RecoveryTests {
      */
     @Tag("long")
     @Test
+    @Tag("moosefs")
     void keepsBothCopiesWhenAWriteEndsBeforeTheSecondIsRegistered() throws Exception {
         awaitRecovery();
         try (FileChannel file = FileChannel.open(first.resolve("unregistered"), CREATE, APPEND)) {
@@ -255,6 +260,7 @@ class RecoveryLabTest extends RecoveryTests {
     /** A write stalls only if the frozen chunkserver is the second in its chain, which mfsmaster chooses. */
     @Tag("long")
     @ParameterizedTest
+    @Tag("moosefs")
     @ValueSource(booleans = {true, false})
     void keepsAppendsThatAreStalledOnFrozenChunkserver(boolean synchronous) throws Exception {
         List<Path> files = writeFiles("stalled-" + synchronous, 12);
@@ -362,6 +368,7 @@ class RecoveryLabTest extends RecoveryTests {
     }
 
     @Test
+    @Tag("moosefs")
     void completesCreateWithLostReplyButFailsSameCreateByAnotherClient() throws Exception {
         awaitRecovery();
         String dropCreateReplies =
@@ -404,6 +411,7 @@ class RecoveryLabTest extends RecoveryTests {
 
     @Tag("long")
     @Test
+    @Tag("moosefs")
     void returnsMooseFsErrorForLostChunkAfterRegistration() throws Exception {
         Path strict = mount("client2", "-o", "mfserroronlostchunk");
         List<Path> before = chunkFiles();

@@ -92,7 +92,6 @@ class ResentRequestsLabTest extends LostReplyTests {
 
     @ParameterizedTest
     @ValueSource(strings = {"on", "off"})
-    @Tag("moosefs")
     void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount(String synchronous) throws Exception {
         useMode(synchronous);
         Path lock = Files.createFile(first.resolve("lock, 100% " + synchronous));

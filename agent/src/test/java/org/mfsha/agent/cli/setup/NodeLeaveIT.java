@@ -33,7 +33,6 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ReplicaDir;
 
 /** Interrupts {@code mfsha leave --master} at each step. The files and the restore are real, and systemd is not. */
-@Tag("moosefs")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class NodeLeaveIT {
     private static final String ENTRY = "1700000000|CREATE(1,newest-name,2,511,18,0,0,0):2";
@@ -143,6 +142,7 @@ final class NodeLeaveIT {
     }
 
     @Test
+    @Tag("moosefs")
     void secondRunCompletesAfterAnInterruptionBetweenTheExportAndTheCommit() throws Exception {
         leaveUntil("systemctl disable");
         Files.move(Path.of(file + ".leaving-as-master"), file);
@@ -152,6 +152,7 @@ final class NodeLeaveIT {
     }
 
     @Test
+    @Tag("moosefs")
     void replicaFromBeforeTheAdoptionIsNoObstacle() throws Exception {
         Path data = config.local().dataPath();
         var store = new ReplicaDirStore(data, files.launcher().ownership());
@@ -165,6 +166,7 @@ final class NodeLeaveIT {
     }
 
     @Test
+    @Tag("moosefs")
     void startsNoMasterWhileAnotherHostHasTheAddressOrServes() throws Exception {
         leaveUntil("probe");
         host.otherHostHasAddress = true;
@@ -178,6 +180,7 @@ final class NodeLeaveIT {
     }
 
     @Test
+    @Tag("moosefs")
     void failsIfMfsmasterExitsAndCompletesAfterTheRepair() throws Exception {
         host.startFails = true;
         assertThatThrownBy(() -> leave(false)).hasMessageContaining("journalctl -u moosefs-master");
@@ -188,6 +191,7 @@ final class NodeLeaveIT {
     }
 
     @Test
+    @Tag("moosefs")
     void doesNotUseASavedFileThatLacksTheLastEntry() throws Exception {
         Files.move(
                 replica.directory().resolve(ReplicaDir.CHECKPOINT_NAME),
