@@ -237,7 +237,8 @@ public final class Lab implements AutoCloseable {
 
     /**
      * Shuts a host down as systemd does, without a preceding {@code mfsha step-down}, and powers it off. A leader's
-     * agent switches over first. Mounts on the host are killed.
+     * agent switches over first. Mounts on the host are killed. A chunkserver that a mount keeps writing to takes about
+     * a minute to exit (docs/reference/moosefs-defects.md).
      */
     public void shutDown(String host) throws IOException, InterruptedException, TimeoutException {
         Power.stopCleanly(host(host));
