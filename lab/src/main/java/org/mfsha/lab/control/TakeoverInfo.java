@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param phaseMicros the duration of each phase of the takeover, in order
  * @param lost operations of the previous leader that the new leader does not have
  * @param hasAllAcked whether the new leader reports that it has every changelog entry acknowledged to clients
+ * @param hasRecovered whether the recovery has completed, and the agent has recorded that
  * @param refusedRequests the first requests that the proxy failed as possibly resent; empty during the recovery
  */
 public record TakeoverInfo(
@@ -25,6 +26,7 @@ public record TakeoverInfo(
         Map<String, Long> phaseMicros,
         List<String> lost,
         boolean hasAllAcked,
+        boolean hasRecovered,
         List<String> refusedRequests) {
 
     static TakeoverInfo from(Object json) {
@@ -43,6 +45,7 @@ public record TakeoverInfo(
                 phases,
                 fields.texts("lost"),
                 fields.flag("hasAllAcked"),
+                fields.object("recovery").flag("completed"),
                 fields.object("recovery").object("resends").texts("failed"));
     }
 }

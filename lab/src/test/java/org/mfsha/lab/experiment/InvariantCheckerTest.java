@@ -552,7 +552,7 @@ class InvariantCheckerTest {
 
     private static TakeoverInfo takeover(boolean hasAllAcked) {
         return new TakeoverInfo(
-                2, "m2", Optional.of("m1"), "lease-lost", 1, 2, Map.of(), List.of(), hasAllAcked, List.of());
+                2, "m2", Optional.of("m1"), "lease-lost", 1, 2, Map.of(), List.of(), hasAllAcked, true, List.of());
     }
 
     private static Anomaly lost(long acknowledgedNanos) {

@@ -107,26 +107,34 @@ class ResentRequestsLabTest extends LostReplyTests {
         assertHistoryNames("removal in inode 1");
     }
 
-    /** Each rename has another target, so its reply record is ambiguous only if the file exists again. */
+    /**
+     * Two workloads share the host losses. Each rename of the inbox has another target, so its reply record is ambiguous
+     * only if the file exists again.
+     */
     @Test
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void hostLossesRarelyFailTheRenameOfAFileFromAnotherMount() throws Exception {
-        List<String> errors = new ArrayList<>();
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void hostLossesUndoNoExchangeSilentlyAndRarelyFailTheRenameOfAFileFromAnotherMount() throws Exception {
+        assumeExchange();
+        List<String> renameErrors = new ArrayList<>();
         for (int loss = 0; loss < HOST_LOSSES; loss++) {
             resetSharedCluster();
-            awaitSteadyState();
+            // Spreads the losses over the period of the inbox's loop.
+            Duration offset = Inbox.PROCESSING_TIME.multipliedBy(loss).dividedBy(HOST_LOSSES - 2);
             try (var inbox = new Inbox(Files.createTempDirectory(first, "inbox"), second)) {
-                inbox.awaitFiles(3);
-                // Spreads the losses over the period of the loop.
-                Thread.sleep(Inbox.PROCESSING_TIME.multipliedBy(loss).dividedBy(HOST_LOSSES - 2));
-                loseLeader();
-                awaitRecovery();
+                List<Integer> errors = exchangeDuring(() -> {
+                    inbox.awaitFiles(3);
+                    Thread.sleep(offset);
+                    return loseLeader();
+                });
+                assertThat(errors)
+                        .as("errors of each job in host loss %d", loss)
+                        .allMatch(count -> count <= 1);
                 inbox.awaitFiles(2);
-                errors.addAll(inbox.errors);
+                renameErrors.addAll(inbox.errors);
             }
         }
-        System.out.println("errors of mv in " + HOST_LOSSES + " host losses: " + errors);
-        assertThat(errors).hasSizeLessThanOrEqualTo(1);
+        System.out.println("errors of mv in " + HOST_LOSSES + " host losses: " + renameErrors);
+        assertThat(renameErrors).hasSizeLessThanOrEqualTo(1);
     }
 
     /** One mount creates a file whenever it is missing. The other reads the file, and renames it a little later. */
@@ -189,17 +197,6 @@ class ResentRequestsLabTest extends LostReplyTests {
                     throw new IOException("a job of the inbox failed", e);
                 }
             }
-        }
-    }
-
-    @Test
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void hostLossesUndoNoExchangeSilently() throws Exception {
-        assumeExchange();
-        for (int loss = 0; loss < HOST_LOSSES; loss++) {
-            resetSharedCluster();
-            List<Integer> errors = exchangeDuring(this::loseLeader);
-            assertThat(errors).as("errors of each job in host loss %d", loss).allMatch(count -> count <= 1);
         }
     }
 
