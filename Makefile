@@ -184,6 +184,9 @@ build/sources: FORCE
 
 $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	@echo "make: compiling$(if $(wildcard build/build.log),,; the first build downloads dependencies and takes a few minutes)"
+	@touch build/started
+	@# Maven would keep its copy of a deleted resource.
+	@$(if $(wildcard */target/classes),find $(wildcard */target/classes) -type f ! -name '*.class' -delete)
 	@rm -rf $(HOME_DIR)/lib $(HOME_DIR)/mfsha.aot $(MODULES:%=%/target/mfsha-*.jar) && mkdir -p $(HOME_DIR)/lib
 	@$(JAVA_ENV) if ! $(MVN) package dependency:copy-dependencies -Dmaven.test.skip=true \
 	    -DincludeScope=runtime -DoutputDirectory="$(CURDIR)/$(HOME_DIR)/lib" >build/build.log 2>&1; then \
@@ -193,6 +196,8 @@ $(HOME_DIR)/classpath: $(SOURCES) build/sources
 	@cp --preserve=timestamps $(MODULES:%=%/target/mfsha-*.jar) $(HOME_DIR)/lib/
 	@scripts/find-jdk >$(HOME_DIR)/java-home
 	@cd $(HOME_DIR)/lib && LC_ALL=C ls | grep -v '^mfsha-lab-' >../classpath
+	@# A file that was edited during the build must cause another one.
+	@touch --reference=build/started $@
 
 # The AOT cache (JEP 483, 514) holds loaded, linked and profiled classes, so the agent and all commands start faster.
 $(HOME_DIR)/mfsha.aot: $(HOME_DIR)/classpath bin/mfsha
