@@ -108,8 +108,8 @@ class ResentRequestsLabTest extends LostReplyTests {
     }
 
     /**
-     * Two workloads share the host losses. Each rename of the inbox has another target, so its reply record is ambiguous
-     * only if the file exists again.
+     * Two workloads share the host losses. Each rename of the inbox has another target, so its reply record is
+     * ambiguous only if the file exists again.
      */
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
