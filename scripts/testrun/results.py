@@ -55,6 +55,12 @@ def current_revision():
     return f"{commit}-modified-{hashlib.sha256(changes).hexdigest()[:8]}" if changes else commit
 
 
+def modification_times():
+    """Returns the time of each source file. It also reveals a change that has been undone, as by `git stash pop`."""
+    names = git("ls-files", "--cached", "--others", "--exclude-standard", "-z").split(b"\0")
+    return {name: os.lstat(name).st_mtime_ns for name in names if os.path.lexists(name)}
+
+
 class SourcesChanged(Exception):
     pass
 
@@ -65,11 +71,12 @@ class Store:
     def __init__(self, revision):
         self.revision = revision
         self.file = DIRECTORY / f"{revision}.jsonl"
+        self.times = modification_times() if revision else {}
 
     def add(self, result):
         """Raises SourcesChanged, and stores nothing, if the result may belong to another revision."""
-        if current_revision() != self.revision:
-            raise SourcesChanged(f"the checkout is no longer at {self.revision}")
+        if current_revision() != self.revision or modification_times() != self.times:
+            raise SourcesChanged(f"the checkout has changed since the start of the tests of {self.revision}")
         DIRECTORY.mkdir(parents=True, exist_ok=True)
         with self.file.open("a+b") as output:
             output.seek(0)
@@ -81,7 +88,7 @@ class Store:
 
     def read(self):
         # Only a crash of the machine leaves a line without its end. That job runs again.
-        lines = self.file.read_text().split("\n")[:-1] if self.file.exists() else []
+        lines = self.file.read_text(errors="replace").split("\n")[:-1] if self.file.exists() else []
         return [self.parse(line, number) for number, line in enumerate(lines, 1)]
 
     def parse(self, line, number):
@@ -90,12 +97,12 @@ class Store:
             if (revision := fields.pop("revision")) != self.revision:
                 raise ValueError(f"it belongs to {revision}")
             return Result(**{**fields, "tests": [Test(**test) for test in fields["tests"]]})
-        except (ValueError, KeyError, TypeError) as error:
+        except (ValueError, KeyError, TypeError, AttributeError) as error:
             sys.exit(f"{self.file}:{number}: unusable result ({error}); delete this line")
 
     def discard(self, names):
-        """Deletes the results of the steps and jobs with these names."""
-        kept = [self.line(result) for result in self.read() if result.name not in names]
+        """Deletes the results of the steps and jobs with these names, or all results if `names` is None."""
+        kept = [] if names is None else [self.line(result) for result in self.read() if result.name not in names]
         if self.file.exists():
             self.file.with_suffix(".new").write_bytes(b"".join(kept))
             self.file.with_suffix(".new").replace(self.file)

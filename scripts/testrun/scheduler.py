@@ -3,7 +3,6 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import time
 from collections import deque
 from dataclasses import dataclass, field
@@ -11,6 +10,7 @@ from pathlib import Path
 
 from .junit import read_reports
 from .results import Result, minutes
+from .supervise import supervised
 
 JOBS = Path("build/test/jobs")
 # Each test has its own timeout. This one only ends a JVM that hangs.
@@ -53,9 +53,9 @@ class RunningJob:
         self.is_stopped = False
         env = {name: self.expand(value) for name, value in job.env.items()}
         with self.log.open("w") as log:
-            # Its own session keeps the terminal's signals away, and gives the job an equal share of the CPUs.
+            # Its own session keeps the terminal's signals away.
             self.process = subprocess.Popen(
-                [sys.executable, Path(__file__).with_name("supervise.py"), *map(self.expand, job.command)],
+                supervised(map(self.expand, job.command)),
                 cwd=job.directory, env={**os.environ, **env}, start_new_session=True,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             )

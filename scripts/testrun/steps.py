@@ -2,15 +2,14 @@
 import os
 import re
 import shutil
-import signal
 import subprocess
 import time
-from contextlib import suppress
 from fnmatch import filter as filter_names
 from pathlib import Path
 
 from .junit import read_reports
 from .results import Result, minutes
+from .supervise import supervised
 
 LOGS = Path("build/test")
 LABS = LOGS / "labs"
@@ -71,7 +70,7 @@ class Step:
     def launch(self, command, env=None):
         with self.log.open("a") as output:
             return subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                supervised(command), stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                 env={**os.environ, **(env or {})}, start_new_session=True,
             )
 
@@ -130,11 +129,8 @@ def has_exited(process, seconds):
 
 def stop(process):
     """Ends a command that is still running, and its children."""
-    if process.poll() is None:
-        os.killpg(process.pid, signal.SIGTERM)
-        has_exited(process, 10)
-        with suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+    process.terminate()
+    process.wait()  # The supervisor has its own bound.
 
 
 def remove_labs():

@@ -21,8 +21,10 @@ TAGS = {"stable": "long & !only-moosefs3", "bookworm": "long & (moosefs | only-m
 # Maven writes the class path of each module's tests to this file.
 CLASS_PATH = "target/test-class-path"
 COMPILE = f"mvn -B -Pconsole -DskipTests package dependency:build-classpath -Dmdep.outputFile={CLASS_PATH}"
+# Maven would keep its copy of a deleted resource.
+DELETE_RESOURCES = "find */target -path '*/target/test-classes/*' -type f ! -name '*.class' -delete"
 # The shell commands that all suites need. The build follows the choice of the revision, so that both agree.
-PREPARATION = ("make build", *(f"scripts/moosefs {release}" for release in TAGS), COMPILE)
+PREPARATION = ("make build", *(f"scripts/moosefs {release}" for release in TAGS), DELETE_RESOURCES, COMPILE)
 DISCOVERY_TIMEOUT_SECONDS = 300
 
 
@@ -85,8 +87,8 @@ SUITES = [
 
 
 def suite_of(test_class):
-    packages = {f"org.mfsha.lab.{suite.name.replace('-', '')}": suite.name for suite in SUITES}
-    return packages.get(test_class.rpartition(".")[0], "components")
+    names = (suite.name for suite in SUITES if test_class.startswith(f"org.mfsha.lab.{suite.name.replace('-', '')}."))
+    return next(names, "components")
 
 
 def java(module, *options):
@@ -110,7 +112,7 @@ def discover(module, tags):
         "--include-tag", tags, "--details=flat", "--disable-banner",
     ]
     listing = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=DISCOVERY_TIMEOUT_SECONDS)
-    return sorted(set(re.findall(r"\[engine:junit-jupiter\]/\[class:([\w.]+)\]", listing.stdout)))
+    return sorted(set(re.findall(r"\[engine:junit-jupiter\]/\[class:([\w.$]+)\]", listing.stdout)))
 
 
 def junit_job(name, test_class, release, *, tags=None, options=(), env=None):

@@ -19,6 +19,11 @@ CLEANUP_SECONDS = 10
 KILL_TIMEOUT_SECONDS = 30
 
 
+def supervised(command):
+    """Returns the command that runs another one under this program. It must be started in a new session."""
+    return [sys.executable, __file__, *command]
+
+
 def children():
     for stat in Path("/proc").glob("[0-9]*/stat"):
         with suppress(FileNotFoundError, ProcessLookupError):  # The process has just exited.

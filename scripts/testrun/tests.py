@@ -83,6 +83,10 @@ class RunnerTest(unittest.TestCase):
             scheduler.run([job("first", "touch new")], store)
         self.assertEqual(store.read(), [])
 
+    def test_stores_no_result_if_a_change_is_undone_during_a_job(self):
+        with self.assertRaises(SourcesChanged):
+            self.run_jobs(job("first", "echo other >>.gitignore; git checkout --quiet .gitignore"))
+
     def test_repeats_a_job_whose_result_was_written_only_in_part(self):
         self.run_jobs(job("first"))
         file = Store(current_revision()).file
