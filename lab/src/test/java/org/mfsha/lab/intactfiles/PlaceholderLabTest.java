@@ -52,7 +52,7 @@ class PlaceholderLabTest {
 
     /** Covers the rest of one pass of the chunk loop, and two further ones. */
     private static final Duration THREE_LOOPS =
-            SmallCluster.CHUNK_LOOP.multipliedBy(3).plus(Cluster.TIMEOUT);
+            Cluster.CHUNK_LOOP.multipliedBy(3).plus(Cluster.TIMEOUT);
 
     private static Path disk(Host host) throws IOException {
         return Path.of(Files.readAllLines(host.etc("mfshdd.cfg")).getFirst());

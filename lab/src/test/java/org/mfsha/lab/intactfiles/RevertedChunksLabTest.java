@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +19,6 @@ import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.fixture.Cluster;
-import org.mfsha.lab.fixture.SmallCluster;
 import org.mfsha.lab.system.Await;
 
 /** Tests that {@code chunks-reverted} is not listed if mfsmaster accepts outdated copies that lack no write. */
@@ -39,12 +37,7 @@ class RevertedChunksLabTest {
         var site = new SmallSite(2, 1, false, false, 0);
         try (Cluster cluster = Cluster.start(Cluster.spec().withHosts(2, 1, 0, 1), prepared -> {
             site.prepare(prepared.lab());
-            for (String node : prepared.candidates()) {
-                Files.writeString(
-                        prepared.lab().host(node).etc("mfsmaster.cfg"),
-                        "CHUNKS_LOOP_MIN_TIME = " + SmallCluster.CHUNK_LOOP.toSeconds() + "\n",
-                        StandardOpenOption.APPEND);
-            }
+            prepared.shortenChunkLoop();
             for (String node : List.of("m1", "m2", "w1")) {
                 // The write must reach mfsmaster before the lease expires.
                 prepared.set(node, "LEASE_MILLIS", "3000");
@@ -72,7 +65,7 @@ class RevertedChunksLabTest {
                 Thread.sleep(Duration.ofSeconds(18)); // The duration of the fault.
                 lab.heal("w1");
                 // Beside placeholder chunkservers, only the chunk loop returns to the previous version.
-                write.get(SmallCluster.CHUNK_LOOP.plus(Cluster.TIMEOUT).toSeconds(), TimeUnit.SECONDS);
+                write.get(Cluster.CHUNK_LOOP.plus(Cluster.TIMEOUT).toSeconds(), TimeUnit.SECONDS);
             }
 
             Await.until(

@@ -22,7 +22,6 @@ import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.fixture.Cluster;
-import org.mfsha.lab.fixture.SmallCluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -33,7 +32,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 class FileSystemStatusLabTest {
     /** By default, one pass of mfsmaster over all chunks. */
     private static final Duration WORK =
-            Duration.ofSeconds(Long.getLong("mfsha.workSeconds", SmallCluster.CHUNK_LOOP.toSeconds()));
+            Duration.ofSeconds(Long.getLong("mfsha.workSeconds", Cluster.CHUNK_LOOP.toSeconds()));
 
     private static final Map<String, String> CLASSES = Map.of(
             "apart",
@@ -55,7 +54,7 @@ class FileSystemStatusLabTest {
             cluster.lab().installChunkserver(host.name());
             append(host.etc("mfschunkserver.cfg"), "LABELS = " + label);
             append(host.etc("mfschunkserver2.cfg"), "LABELS = " + label);
-            append(host.etc("mfsmaster.cfg"), "CHUNKS_LOOP_MIN_TIME = " + SmallCluster.CHUNK_LOOP.toSeconds());
+            append(host.etc("mfsmaster.cfg"), "CHUNKS_LOOP_MIN_TIME = " + Cluster.CHUNK_LOOP.toSeconds());
             Path exports = host.etc("mfsexports.cfg");
             Files.writeString(exports, Files.readString(exports).replace("alldirs,maproot", "alldirs,admin,maproot"));
             label++;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
-import org.mfsha.lab.fixture.SmallCluster;
+import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 
 /**
@@ -106,7 +106,7 @@ class FirstMonthLabTest {
 
     /** A pass would take five minutes. */
     private void shortenChunkLoop() throws Exception {
-        long seconds = SmallCluster.CHUNK_LOOP.toSeconds();
+        long seconds = Cluster.CHUNK_LOOP.toSeconds();
         shell("m1", "echo 'CHUNKS_LOOP_MIN_TIME = " + seconds + "' >>/etc/mfs/mfsmaster.cfg; mfsmaster reload");
     }
 
