@@ -56,7 +56,7 @@ def current_revision():
 
 
 def modification_times():
-    """Returns the time of each source file. It also reveals a change that has been undone, as by `git stash pop`."""
+    """Returns the modification time of each source file. These times reveal even a change that has been undone."""
     names = git("ls-files", "--cached", "--others", "--exclude-standard", "-z").split(b"\0")
     return {name: os.lstat(name).st_mtime_ns for name in names if os.path.lexists(name)}
 

@@ -152,4 +152,4 @@ def run(jobs, store):
         for job in running:
             job.stop()
         for job in running:
-            job.process.wait()  # The supervisor has its own bound.
+            job.process.wait()  # The supervisor limits how long this takes.

@@ -130,7 +130,7 @@ def has_exited(process, seconds):
 def stop(process):
     """Ends a command that is still running, and its children."""
     process.terminate()
-    process.wait()  # The supervisor has its own bound.
+    process.wait()  # The supervisor limits how long this takes.
 
 
 def remove_labs():

@@ -20,7 +20,7 @@ KILL_TIMEOUT_SECONDS = 30
 
 
 def supervised(command):
-    """Returns the command that runs another one under this program. It must be started in a new session."""
+    """Wraps a command, so that this program runs it. Start the result in a new session."""
     return [sys.executable, __file__, *command]
 
 

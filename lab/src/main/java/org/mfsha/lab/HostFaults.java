@@ -52,7 +52,7 @@ public final class HostFaults {
         write(host, FSYNC_OFFSET, delay.toMillis());
     }
 
-    /** Adds this time to every deletion of a chunk that starts from now on; zero also ends the delayed ones. */
+    /** Adds this time to every later deletion of a chunk. With zero, the waiting deletions also complete at once. */
     static void delayDeletions(Host host, Duration delay) throws IOException {
         write(host, DELETION_OFFSET, delay.toMillis());
     }

@@ -20,7 +20,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
 public final class RecoveryWait {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Unlike that of {@link Await}, this interval does not grow, because benchmarks report the observed times. */
+    /** The interval is fixed, so that benchmarks get precise times. That of {@link Await} would grow. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
     /**

@@ -63,9 +63,8 @@ public final class SurplusCopies {
     }
 
     /**
-     * Has mfsmaster examine half of the files as soon as it may, and makes the disks fast again. Its chunk loop would
-     * examine them within five minutes. A false copy then destroys a real one in that half, and stays listed in the
-     * other.
+     * Makes mfsmaster examine half of the files as soon as it may, instead of within five minutes. Then makes the disks
+     * fast again. In the examined files, a false copy destroys a real one. In the others, it stays listed.
      */
     public void examineSoon() throws IOException, InterruptedException {
         for (int goal = 1; goal < chunkservers.size(); goal++) {

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 public final class Await {
     private static final long MIN_INTERVAL_MILLIS = 10;
 
-    /** A slow probe raises this limit to {@link #PAUSE_PER_PROBE} times its duration, to spare a busy machine. */
+    /** For a slow probe, the limit is {@link #PAUSE_PER_PROBE} times the probe's duration. This reduces the load. */
     private static final long MAX_INTERVAL_MILLIS = 100;
 
     private static final int PAUSE_PER_PROBE = 3;
