@@ -27,6 +27,7 @@ nav:
       - docs/how-to/proxmox.md
       - docs/how-to/containers.md
       - docs/how-to/external-election.md
+      - docs/how-to/upgrade-to-0.7.md
   - Reference:
       - docs/reference/manual.md
       - docs/reference/problems.md

@@ -13,8 +13,8 @@ from .scheduler import Job
 ARM64 = ["CC=aarch64-linux-gnu-gcc", "OUT=../build/arm64", "EMULATOR=qemu-aarch64 -L /usr/aarch64-linux-gnu"]
 # On an arm64 machine, the regular tests cover that platform.
 EMULATES_ARM64 = os.uname().machine == "x86_64"
-# The commit of the previous minor release in CHANGELOG.md.
-PREVIOUS_RELEASE = "0a1052f7"
+# The commit of the previous release in CHANGELOG.md.
+PREVIOUS_RELEASE = "15e2f195"
 
 # The tests of each run, as JUnit's tag expressions, by the Debian release whose MooseFS they use.
 TAGS = {"stable": "long & !only-moosefs3", "bookworm": "long & (moosefs | only-moosefs3)"}

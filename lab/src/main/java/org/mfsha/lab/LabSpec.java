@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.lab.control.JsonFields;
+import org.mfsha.lab.system.Json;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterPorts;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Specifies the hosts, programs and contents of a lab to be created.
@@ -165,13 +165,13 @@ public record LabSpec(
         fields.put("files", files);
         fields.put("masterProgram", masterProgram.map(Path::toString).orElse(""));
         fields.put("agentProgram", agentProgram.toString());
-        Files.writeString(directory().resolve(FILE), JSON.std.asString(fields) + "\n");
+        Files.writeString(directory().resolve(FILE), Json.toLine(fields) + "\n");
     }
 
     static LabSpec load(Path home, String name) throws IOException {
         Path directory = home.resolve(LabNames.validate(name));
         try {
-            JsonFields fields = JsonFields.of(JSON.std.mapFrom(Files.readString(directory.resolve(FILE))));
+            JsonFields fields = JsonFields.of(Json.parseObject(Files.readString(directory.resolve(FILE))));
             Map<HostKind, Integer> counts = new EnumMap<>(HostKind.class);
             for (HostKind kind : HostKind.values()) {
                 counts.put(kind, (int) fields.number(kind.name()));

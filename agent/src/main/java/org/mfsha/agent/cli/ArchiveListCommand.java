@@ -12,12 +12,12 @@ import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.archive.Timeline;
 import org.mfsha.agent.backup.archive.Timestamps;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.storage.progress.FileReadTracker;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import tools.jackson.jr.ob.JSON;
 
 @Command(name = "list", description = "List the versions and times that can be restored, and all files in the archive.")
 final class ArchiveListCommand extends BaseCommand {
@@ -39,7 +39,7 @@ final class ArchiveListCommand extends BaseCommand {
         Timeline timeline = epochOption.timelineOf(catalogue);
         PrintWriter out = out();
         if (json) {
-            out.println(JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(toJson(catalogue, timeline)));
+            out.println(RecordJson.pretty(toJson(catalogue, timeline)));
         } else {
             print(catalogue, timeline, out);
         }

@@ -97,10 +97,6 @@ public final class DeletionProtocol {
     @GuardedBy("this")
     private final Deque<Runnable> held = new ArrayDeque<>();
 
-    /** Whether each node keeps a record; no value for a node that has not reported this. */
-    @GuardedBy("this")
-    private final Map<String, Boolean> keepers = new HashMap<>();
-
     /**
      * The nodes that have not confirmed an update in time. Commands do not wait for them until they reply again. A
      * node's periodic report does not count as a reply, because it does not show that the node receives messages.
@@ -277,11 +273,6 @@ public final class DeletionProtocol {
         return entries.remove(deletion) != null;
     }
 
-    /** Records a node's periodic report of whether it keeps a record of deletions. Release 0.1.0 does not. */
-    public synchronized void reported(String node, boolean keepsRecord) {
-        keepers.put(node, keepsRecord);
-    }
-
     /** Handles a message from another node. */
     @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     public synchronized void accept(String node, Deletions message, long now) {
@@ -399,22 +390,14 @@ public final class DeletionProtocol {
             if (!running.isEmpty()) {
                 unconfirmed.add(new Update(message, now));
             }
-            recipients().forEach(node -> environment.send(node, message));
+            environment.peers().forEach(node -> environment.send(node, message));
         }
-    }
-
-    @GuardedBy("this")
-    @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
-    private List<String> recipients() {
-        return environment.peers().stream()
-                .filter(node -> keepers.getOrDefault(node, false))
-                .toList();
     }
 
     @GuardedBy("this")
     private void repeatUpdates(long now) {
         for (Update update : unconfirmed) {
-            List<String> missing = recipients().stream()
+            List<String> missing = environment.peers().stream()
                     .filter(node -> !update.confirmedBy.contains(node))
                     .toList();
             if (!environment.hasLease(now)) {
@@ -444,7 +427,7 @@ public final class DeletionProtocol {
         }
         long needed = Math.min(
                 environment.othersInQuorum(),
-                recipients().stream()
+                environment.peers().stream()
                         .filter(node -> environment.isVoter(node) && !silent.contains(node))
                         .count());
         while (!unconfirmed.isEmpty() && unconfirmed.getFirst().confirmedBy.size() >= needed) {
@@ -465,7 +448,7 @@ public final class DeletionProtocol {
      */
     @GuardedBy("this")
     private void collect(long now) {
-        for (String node : recipients()) {
+        for (String node : environment.peers()) {
             Query query = queries.get(node);
             long interval = now - servingSince < COLLECTION_GRACE ? RETRY.toNanos() : COLLECTION_GRACE;
             if (query == null && !collectedFrom.contains(node)) {
@@ -485,7 +468,7 @@ public final class DeletionProtocol {
         if (now - refreshAt >= 0) {
             List<Deletion> page = pageAfter(refreshedUpTo);
             if (!page.isEmpty()) {
-                recipients().forEach(node -> environment.send(node, Deletions.of(Kind.UPDATE, 0, page)));
+                environment.peers().forEach(node -> environment.send(node, Deletions.of(Kind.UPDATE, 0, page)));
             }
             // This query only tests whether the node replies again. It is not part of the collection of records.
             if (refreshedUpTo.isEmpty()) {
@@ -514,9 +497,8 @@ public final class DeletionProtocol {
      */
     @SuppressWarnings("GuardedBy") // The lambdas run before the lock is released.
     public synchronized boolean isCollected(long now) {
-        List<String> voters = environment.peers().stream()
-                .filter(node -> environment.isVoter(node) && keepers.getOrDefault(node, true))
-                .toList();
+        List<String> voters =
+                environment.peers().stream().filter(environment::isVoter).toList();
         long replies = voters.stream().filter(collectedFrom::contains).count();
         long needed = environment.isExternal() ? 0 : environment.othersInQuorum();
         return replies == voters.size() || (replies >= needed && now - servingSince >= COLLECTION_GRACE);

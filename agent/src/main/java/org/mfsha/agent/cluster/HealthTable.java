@@ -136,7 +136,7 @@ public final class HealthTable {
                 return false;
             }
         }
-        return !voters.mayHaveOlderCandidate(cluster);
+        return true;
     }
 
     /** Returns the {@link HealthReport#finalPosition} in a node's latest report, even if it is now unreachable. */

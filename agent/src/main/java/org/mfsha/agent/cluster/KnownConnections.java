@@ -18,8 +18,6 @@ import org.mfsha.linux.BootClock;
  * after a takeover. Thread-safe.
  */
 public final class KnownConnections {
-    private static final int CONNECTIONS_PER_MESSAGE = 100;
-
     @GuardedBy("this")
     private final Map<Integer, List<ClientConnection>> parts = new HashMap<>();
 
@@ -114,11 +112,11 @@ public final class KnownConnections {
     public static List<Connections> toMessages(
             long epoch, long count, List<ClientConnection> connections, Duration stall) {
 
-        int parts = Math.max(1, (connections.size() + CONNECTIONS_PER_MESSAGE - 1) / CONNECTIONS_PER_MESSAGE);
+        int parts = Math.max(1, Math.ceilDiv(connections.size(), Connections.MAX_CONNECTIONS));
         List<Connections> messages = new ArrayList<>();
         for (int part = 0; part < parts; part++) {
-            int from = part * CONNECTIONS_PER_MESSAGE;
-            int to = Math.min(connections.size(), from + CONNECTIONS_PER_MESSAGE);
+            int from = part * Connections.MAX_CONNECTIONS;
+            int to = Math.min(connections.size(), from + Connections.MAX_CONNECTIONS);
             messages.add(new Connections(epoch, count, part, parts, connections.subList(from, to), stall));
         }
         return messages;

@@ -22,7 +22,6 @@ import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.lost.LostChange;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Stores the lost changelog entries that were found on this node. Each takeover with losses has one file, with one line
@@ -67,7 +66,7 @@ public final class LostChangeStore {
                     distinct.add(Change.of(added.removeFirst()));
                 }
                 for (Change change : distinct) {
-                    out.write((JSON.std.asString(RecordJson.toMap(change)) + "\n").getBytes(StandardCharsets.UTF_8));
+                    out.write((RecordJson.toLine(change) + "\n").getBytes(StandardCharsets.UTF_8));
                 }
                 count += distinct.size();
             }
@@ -77,7 +76,7 @@ public final class LostChangeStore {
 
     private static Optional<Change> next(BufferedReader in) throws IOException {
         String line = in.readLine();
-        return line == null ? Optional.empty() : Optional.of(RecordJson.read(Change.class, JSON.std.mapFrom(line)));
+        return line == null ? Optional.empty() : Optional.of(RecordJson.parse(Change.class, line));
     }
 
     /**
@@ -92,7 +91,7 @@ public final class LostChangeStore {
         List<Change> changes = new ArrayList<>();
         try (Stream<String> lines = Files.lines(file(epoch), StandardCharsets.UTF_8)) {
             for (String line : (Iterable<String>) lines.skip(offset).limit(limit)::iterator) {
-                changes.add(RecordJson.read(Change.class, JSON.std.mapFrom(line)));
+                changes.add(RecordJson.parse(Change.class, line));
             }
         }
         return changes;

@@ -28,6 +28,7 @@ public final class MessageDispatcher implements Consumer<Received> {
     private final PeerIncarnations incarnations;
     private final SenderFilter filter;
     private final PeerTable nonMembers = new PeerTable();
+    private final IncompatibleAgents incompatible;
     private final PredecessorVotes votes = new PredecessorVotes();
     private final HealthTable health = new HealthTable();
     private volatile Consumer<Event> electionListener = _ -> {};
@@ -51,6 +52,7 @@ public final class MessageDispatcher implements Consumer<Received> {
             PeerIncarnations incarnations,
             SenderFilter filter) {
         this.peers = peers;
+        this.incompatible = peers.incompatibleAgents();
         this.pauses = pauses;
         this.connections = connections;
         this.incarnations = incarnations;
@@ -106,7 +108,9 @@ public final class MessageDispatcher implements Consumer<Received> {
         var from = new NodeId(received.sender());
 
         try {
-            switch (PeerCodec.decode(received.payload())) {
+            PeerMessage decoded = PeerCodec.decode(received.payload());
+            incompatible.remove(from);
+            switch (decoded) {
                 case PeerMessage.ElectionMessage(long settingsHash, long configVersion, var message) -> {
                     // A node with a different quorum or lease duration must neither vote for this node nor receive its
                     // vote.
@@ -122,16 +126,9 @@ public final class MessageDispatcher implements Consumer<Received> {
                     }
                 }
                 case PeerMessage.Heartbeat heartbeat -> onHeartbeat(from, received.incarnation(), heartbeat);
-                case PeerMessage.Legacy message -> onLegacyMessage(from, received.incarnation(), message);
                 case PeerMessage.PauseUpdate(long settingsHash, var notice) -> {
                     if (filter.contains(from) && filter.acceptsFrom(from, settingsHash)) {
                         pauses.accept(from, notice);
-                    }
-                }
-                case PeerMessage.HealthReport report -> {
-                    if (filter.contains(from)) {
-                        reportListener.accept(from, report.reportVersion());
-                        health.accept(from.name(), report);
                     }
                 }
                 case PeerMessage.VoterReport report -> {
@@ -140,15 +137,17 @@ public final class MessageDispatcher implements Consumer<Received> {
                         // A slow disk must not delay the renewals of the lease.
                         Workers.startWhenPossible("mfsha-peer-sessions", incarnations::save);
                     }
-                    deletions.ifPresent(record -> record.reported(from.name(), report.recordsDeletions()));
                 }
                 case PeerMessage.Deletions message -> {
                     if (filter.contains(from)) {
                         deletions.ifPresent(record -> record.accept(from.name(), message, BootClock.nanos()));
                     }
                 }
-                case PeerMessage.NewestKey(String fingerprint) -> keyListener.accept(from.name(), fingerprint);
                 case PeerMessage.Connections message -> connections.accept(message);
+            }
+        } catch (PeerCodec.OtherVersionException e) {
+            if (incompatible.add(from)) {
+                LOG.log(Level.ERROR, "ignoring all messages from {0}: {1}", from, e.getMessage());
             }
         } catch (IOException | IllegalArgumentException e) { // For example, an invalid address.
             LOG.log(Level.WARNING, "ignoring invalid message from {0}: {1}", from, e.getMessage());
@@ -156,20 +155,13 @@ public final class MessageDispatcher implements Consumer<Received> {
     }
 
     private void onHeartbeat(NodeId from, long incarnation, PeerMessage.Heartbeat heartbeat) {
+        keyListener.accept(from.name(), heartbeat.newestKey());
+        if (filter.contains(from) && heartbeat.health().isPresent()) {
+            reportListener.accept(from, heartbeat.health().get().reportVersion());
+            health.accept(from.name(), heartbeat.health().get());
+        }
         PeerTable table = filter.contains(from) ? peers : nonMembers;
         table.accept(from, incarnation, heartbeat.status(), filter.acceptsFrom(from, heartbeat.settingsHash()));
         electionListener.accept(new Event.HeartbeatReceived(from));
-    }
-
-    private void onLegacyMessage(NodeId from, long incarnation, PeerMessage.Legacy message) {
-        if (message instanceof PeerMessage.LegacyHeartbeat legacy) {
-            onHeartbeat(from, incarnation, legacy.heartbeat());
-        }
-        if (filter.contains(from)) {
-            health.reports().onLegacyMessage(from.name(), message, BootClock.nanos());
-            if (message instanceof PeerMessage.LegacyHealth legacy) {
-                health.accept(from.name(), legacy.health());
-            }
-        }
     }
 }

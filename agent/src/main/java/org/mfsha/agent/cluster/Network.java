@@ -13,14 +13,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.codec.LegacyReports;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.KeyRing;
-import org.mfsha.agent.cluster.status.NodeReport;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requester;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
@@ -28,7 +29,6 @@ import org.mfsha.agent.cluster.transport.DatagramTransport;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.cluster.transport.Links;
 import org.mfsha.agent.cluster.transport.StreamClient;
-import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.cluster.transport.TransportHealth;
@@ -43,7 +43,7 @@ import org.mfsha.core.protocol.Message;
  * Sends messages to the other nodes: unreliable datagrams for election messages and heartbeats, and streams for
  * reports and requests. Thread-safe.
  */
-public final class Network implements AutoCloseable {
+public final class Network implements Requester, AutoCloseable {
     /** Short timeouts, because a takeover should not wait for a node that is down or slow to respond. */
     private static final StreamLimits REQUEST_LIMITS = new StreamLimits(
             Duration.ofMillis(700),
@@ -104,8 +104,7 @@ public final class Network implements AutoCloseable {
         this.transport = new DatagramTransport(listenAddresses, peers(), security, dispatcher);
         this.streams = new StreamClient(self.name(), keys, REQUEST_LIMITS);
         this.remoteStreams = new StreamClient(self.name(), keys, REMOTE_LIMITS);
-        this.reports = new ReportExchange(
-                self.name(), health.reports(), node -> request(node, ReportExchange.REQUEST, new byte[0]));
+        this.reports = new ReportExchange(self.name(), health.reports(), this);
         dispatcher.setReportListener(reports::onAnnounced);
     }
 
@@ -134,21 +133,15 @@ public final class Network implements AutoCloseable {
      * Sends a heartbeat to all other nodes, and to running remote standbys that are not members. Such a node may have
      * missed its removal. It must see that the cluster is alive, or the operator could force a new cluster on it.
      *
-     * @param checks sent to the members before the heartbeat
-     * @param report sent only to members that cannot fetch it
+     * @param checks sent only to the members
      */
-    public void broadcastHeartbeat(PeerStatus status, HealthReport checks, NodeReport report) {
-        broadcast(_ -> new PeerMessage.NewestKey(keys.all().getFirst().fingerprint()));
-        for (Node node : members.cluster().peers()) {
-            var peer = new NodeId(node.name());
-            var heartbeat = new PeerMessage.Heartbeat(peerFilter.settingsHashFor(peer), status);
-            List<PeerMessage> messages = health.voters().needsLegacyMessages(node)
-                    ? LegacyReports.split(members.cluster().self().name(), heartbeat, checks, report)
-                    : List.of(checks, heartbeat);
-            messages.forEach(message -> send(peer, message));
-        }
+    public void broadcastHeartbeat(PeerStatus status, HealthReport checks) {
+        String newestKey = keys.all().getFirst().fingerprint();
+        broadcast(hash -> new PeerMessage.Heartbeat(hash, status, newestKey, Optional.of(checks)));
         for (NodeId node : nonMembers.reachableWithRole(Role.REMOTE)) {
-            send(node, new PeerMessage.Heartbeat(peerFilter.settingsHashFor(node), status));
+            send(
+                    node,
+                    new PeerMessage.Heartbeat(peerFilter.settingsHashFor(node), status, newestKey, Optional.empty()));
         }
     }
 
@@ -157,18 +150,17 @@ public final class Network implements AutoCloseable {
         transport.send(to.name(), PeerCodec.encode(message));
     }
 
-    /**
-     * Sends a request to a node.
-     *
-     * @return the reply, which the caller must close
-     * @throws IOException if the node does not respond or reports an error
-     */
-    public InputStream request(NodeId node, String request, byte[] body) throws IOException {
-        return request(node, linkTo(node), request, body);
+    @Override
+    public InputStream transmit(NodeId node, String request, byte[] body) throws IOException {
+        return transmit(node, linkTo(node), request, body);
     }
 
-    /** Sends a request to a node over the given link. */
-    public InputStream request(NodeId node, Link link, String request, byte[] body) throws IOException {
+    /** Returns a requester that uses the given link, instead of the best one. */
+    public Requester over(Link link) {
+        return (node, request, body) -> transmit(node, link, request, body);
+    }
+
+    private InputStream transmit(NodeId node, Link link, String request, byte[] body) throws IOException {
         ClusterConfig cluster = members.cluster();
         boolean betweenVoters = cluster.self().kind().votes() && cluster.isVoter(node.name());
         return (betweenVoters ? streams : remoteStreams).request(node.name(), link, request, body);
@@ -198,15 +190,13 @@ public final class Network implements AutoCloseable {
         return listenAddresses;
     }
 
-    /** Starts to accept requests from other nodes on each address. The caller must close the returned servers. */
-    public List<StreamServer> serve(StreamHandler others) {
-        StreamHandler handler = (request, body, response) -> {
-            if (request.equals(ReportExchange.REQUEST)) {
-                reports.respond(response);
-            } else {
-                others.handle(request, body, response);
-            }
-        };
+    /**
+     * Starts to accept requests from other nodes on each address. The caller must close the returned servers.
+     *
+     * @param handlers those of all requests but {@link Requests#REPORT}, which this method adds
+     */
+    public List<StreamServer> serve(RequestHandlers handlers) {
+        handlers.add(Requests.REPORT, _ -> reports.own());
         return listenAddresses.stream()
                 .map(local -> new StreamServer(
                         local,
@@ -214,7 +204,7 @@ public final class Network implements AutoCloseable {
                         keys,
                         StreamLimits.DEFAULT,
                         source -> members.cluster().hasNodeAt(source),
-                        handler))
+                        handlers))
                 .toList();
     }
 

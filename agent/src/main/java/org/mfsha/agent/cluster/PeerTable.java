@@ -20,6 +20,8 @@ public final class PeerTable {
     /** A node is considered unreachable after this time without a heartbeat: three missed heartbeats plus a margin. */
     static final long HEARTBEAT_TIMEOUT_NANOS = 2_000_000_000L;
 
+    private final IncompatibleAgents incompatibleAgents = new IncompatibleAgents();
+
     @GuardedBy("this")
     private final Map<NodeId, LastSeen> lastSeen = new HashMap<>();
 
@@ -153,6 +155,11 @@ public final class PeerTable {
                         && entry.getValue().status().role() == role)
                 .map(Map.Entry::getKey)
                 .toList();
+    }
+
+    /** Returns the nodes whose heartbeats this agent cannot read. This table lists them as unreachable. */
+    public IncompatibleAgents incompatibleAgents() {
+        return incompatibleAgents;
     }
 
     /** Returns the reachable peers whose settings hash differs from this node's. */

@@ -4,12 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.cluster.codec.LegacyReports;
-import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.requests.Requests.Report;
 import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.linux.BootClock;
@@ -35,11 +33,8 @@ public final class ReportTable {
     /** The longest time for which a fetch delays the status. In a local network, it takes a few milliseconds. */
     private static final Duration FETCH_WAIT = Duration.ofMillis(300);
 
-    /** A report with its version, which is 0 if the report was assembled from datagrams of release 0.5.0. */
-    record Versioned(long version, NodeReport report) {}
-
     private static final class Slot {
-        Optional<Versioned> held = Optional.empty();
+        Optional<Report> held = Optional.empty();
         long announcedVersion;
         long refetchAt;
         long validUntil = Long.MIN_VALUE;
@@ -72,7 +67,7 @@ public final class ReportTable {
         Slot slot = slot(self);
         if (!latest(self).equals(Optional.of(report))) {
             slot.announcedVersion = ++localVersion;
-            slot.held = Optional.of(new Versioned(localVersion, report));
+            slot.held = Optional.of(new Report(localVersion, report));
         }
         slot.confirm(now);
         return slot.announcedVersion;
@@ -98,7 +93,7 @@ public final class ReportTable {
     }
 
     /** Stores a reply. Its age counts from the request, because the reply may have been delayed. */
-    synchronized void onFetched(String node, Versioned reply) {
+    synchronized void onFetched(String node, Report reply) {
         Slot slot = slot(node);
         slot.held = Optional.of(reply);
         long requestedAt = slot.fetchingSince.orElseThrow();
@@ -116,28 +111,13 @@ public final class ReportTable {
         notifyAll();
     }
 
-    /** Stores a part of the report of a node that runs release 0.5.0. Only its problems confirm the report. */
-    synchronized void onLegacyMessage(String node, PeerMessage.Legacy message, long now) {
-        Slot slot = slot(node);
-        Optional<NodeReport> known =
-                slot.held.filter(held -> held.version() == 0).map(Versioned::report);
-        NodeReport merged = LegacyReports.merge(node, known.orElse(NodeReport.of(List.of())), message);
-        slot.held = Optional.of(new Versioned(0, merged));
-        slot.announcedVersion = 0;
-        if (message instanceof PeerMessage.LegacyHealth) {
-            slot.confirm(now);
-        } else if (known.isEmpty()) {
-            slot.validUntil = Long.MIN_VALUE;
-        }
-    }
-
-    synchronized Optional<Versioned> versioned(String node) {
+    synchronized Optional<Report> versioned(String node) {
         return slot(node).held;
     }
 
     /** Returns a node's last report, however old it is. */
     public Optional<NodeReport> latest(String node) {
-        return versioned(node).map(Versioned::report);
+        return versioned(node).map(Report::report);
     }
 
     /**

@@ -1,8 +1,6 @@
 package org.mfsha.agent.cluster;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -12,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
@@ -28,21 +27,12 @@ import org.mfsha.linux.BootClock;
  * Passes the reports of the leader's monitors to the {@link StepDownPolicy}, and executes its decisions. Thread-safe.
  */
 public final class StepDown {
-    /**
-     * The request that makes a node write to its disk. The reply is one byte: 1 after a success, 0 after an error, and
-     * 2 if the write is blocked.
-     */
-    public static final String DISK_REQUEST = "write-test";
-
     private static final Logger LOG = System.getLogger(StepDown.class.getName());
     private static final Duration DISK_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration PROMPT_TEST = Duration.ofMillis(200);
 
-    /** The outcomes, at the index of their byte in a reply. */
-    private static final List<Write> REPLIES = List.of(Write.FAILED, Write.SUCCEEDED, Write.BLOCKED);
-
     /**
-     * The longest time for which a {@link #DISK_REQUEST} waits for the write. It is shorter than the requester's
+     * The longest time for which a {@link Requests#TEST_DISK} waits for the write. It is shorter than the requester's
      * timeout of 5 s. Without a limit, the requests during a long stall would use up this agent's connections. The
      * agent would then refuse the next request at once, which the requester counts as a successful write.
      */
@@ -69,7 +59,7 @@ public final class StepDown {
         this.peers = peers;
         this.events = events;
         this.core = new CoreClient(events, view);
-        this.disk = new DiskProbe(members.config().local().dataPath().resolve(DISK_REQUEST));
+        this.disk = new DiskProbe(members.config().local().dataPath().resolve("write-test"));
     }
 
     /** Returns the probe of this node's disk. */
@@ -226,25 +216,25 @@ public final class StepDown {
         return isSelf(node)
                 ? disk.start()
                 : CompletableFuture.supplyAsync(
-                        () -> requestDiskTest(node), task -> Workers.startVirtual(DISK_REQUEST, task::run));
+                        () -> requestDiskTest(node),
+                        task -> Workers.startVirtual(Requests.TEST_DISK.name(), task::run));
     }
 
     private Write requestDiskTest(String node) {
         long start = BootClock.nanos();
-        try (InputStream reply = network.request(new NodeId(node), DISK_REQUEST, new byte[0])) {
-            int outcome = reply.read();
-            return outcome >= 0 && outcome < REPLIES.size() ? REPLIES.get(outcome) : Write.FAILED;
+        try {
+            return network.call(new NodeId(node), Requests.TEST_DISK, Requests.EMPTY)
+                    .outcome();
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "{0} did not test its disk: {1}", node, e.getMessage());
-            // A quick error means that the node runs release 0.1.0, which rejects the request. Its disk is assumed to
-            // work.
+            // A quick error, such as a port that a firewall refuses, is no sign of a blocked disk.
             boolean rejected = BootClock.nanos() - start < DISK_TIMEOUT.toNanos();
             return rejected ? Write.SUCCEEDED : Write.BLOCKED;
         }
     }
 
-    /** Handles a {@link #DISK_REQUEST}. Blocks for up to four seconds. */
-    public void testDisk(OutputStream response) throws IOException {
-        response.write(REPLIES.indexOf(disk.test(REPLY_TIMEOUT)));
+    /** Replies to {@link Requests#TEST_DISK}. Blocks for up to four seconds. */
+    public Requests.DiskTest testDisk() {
+        return new Requests.DiskTest(disk.test(REPLY_TIMEOUT));
     }
 }

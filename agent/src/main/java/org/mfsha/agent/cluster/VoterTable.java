@@ -46,27 +46,6 @@ public final class VoterTable {
         return reports(node, VoterReport::lost);
     }
 
-    /** Returns whether a reachable candidate runs a release that does not know placeholder chunkservers. */
-    public boolean hasOlderCandidate(ClusterConfig cluster) {
-        return cluster.candidates().stream().anyMatch(node -> reports(node, report -> !report.knowsPlaceholders()));
-    }
-
-    /**
-     * Returns whether the last report of any candidate, even of an unreachable one, came from release 0.5.0. That
-     * release neither knows placeholder chunkservers, nor presumes opens at a takeover.
-     */
-    boolean mayHaveOlderCandidate(ClusterConfig cluster) {
-        return cluster.candidates().stream()
-                .map(node -> reports.get(node.name()))
-                .anyMatch(latest -> latest != null && !latest.report().knowsPlaceholders());
-    }
-
-    /** Returns whether a node, even an unreachable one, last ran a release that does not fetch reports. */
-    boolean needsLegacyMessages(Node node) {
-        Received latest = reports.get(node.name());
-        return latest != null && !latest.report().fetchesReports();
-    }
-
     /** Returns whether all other voters are reachable, and none has ever accepted an epoch. */
     public boolean isNew(ClusterConfig cluster) {
         return otherVoters(cluster).allMatch(node -> reports(node, report -> !report.established()));

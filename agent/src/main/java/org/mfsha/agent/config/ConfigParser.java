@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,9 +17,6 @@ final class ConfigParser {
     static final int MAX_CHARS = 256 * 1024;
 
     private static final Pattern DEFINITION = Pattern.compile("[ \t]*([!-<>-~]+)[ \t]*=[ \t]*(.*)");
-
-    /** The keys of release 0.4.0 that now follow from the lease. */
-    private static final Set<String> REMOVED_KEYS = Set.of("RENEW_MILLIS", "DRIFT_MARGIN_MILLIS");
 
     private ConfigParser() {}
 
@@ -76,10 +72,6 @@ final class ConfigParser {
     }
 
     private static ConfigProblem unknownKey(Path file, int number, String name) {
-        if (REMOVED_KEYS.contains(name)) {
-            String message = name + " is ignored, because it now follows from LEASE_MILLIS";
-            return new ConfigProblem(file, number, message, "remove the line").asWarning();
-        }
         List<String> hints = new ArrayList<>();
         Key.closestTo(name).ifPresent(key -> hints.add("did you mean " + key + "?"));
         hints.add("see mfsha.cfg.dist for all valid keys");

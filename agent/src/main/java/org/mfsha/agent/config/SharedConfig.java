@@ -156,7 +156,7 @@ public record SharedConfig(long version, Map<SettingsFile, String> texts) {
         }
     }
 
-    /** Encodes the configuration for disk and network: the version, followed by one line per file. */
+    /** Encodes the configuration for its state file: the version, followed by one line per file. */
     public List<String> encode() {
         List<String> lines = new ArrayList<>(List.of(Long.toString(version)));
         for (SettingsFile file : SettingsFile.values()) {

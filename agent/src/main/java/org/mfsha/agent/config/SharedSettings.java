@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,9 +25,7 @@ public final class SharedSettings {
             Key.ALL.stream().filter(Key::isClusterWide).toList();
 
     /** Excludes line breaks, with which a value could define another key. */
-    private static final Pattern ENCODED = Pattern.compile("([A-Z_]+)=([ -~]*)");
-
-    private static final int MAX_SUMMARY_CHARS = 40;
+    private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
 
     private final Map<Key<?>, String> values = new HashMap<>();
 
@@ -53,24 +50,23 @@ public final class SharedSettings {
         return requireNonNull(values.get(key));
     }
 
-    /** Encodes the values as one line. */
-    public String encode() {
-        return KEYS.stream().map(key -> key + "=" + value(key)).collect(Collectors.joining(";"));
+    /** Returns the values by the names of their keys. */
+    public Map<String, String> toMap() {
+        return KEYS.stream().collect(Collectors.toMap(key -> key.name, this::value));
     }
 
-    /** Decodes the untrusted output of {@link #encode}, and ignores keys that are not shared. */
-    public static SharedSettings decode(String line) throws IOException {
-        Map<String, String> all = new HashMap<>();
-        for (String item : line.split(";", -1)) {
-            Matcher matcher = ENCODED.matcher(item);
-            if (!matcher.matches()) {
-                throw new IOException("invalid encoding of the cluster-wide settings");
-            }
-            if (!matcher.group(2).isBlank()) {
-                all.put(matcher.group(1), matcher.group(2));
-            }
+    /**
+     * Reads the untrusted result of another node's {@link #toMap}, and ignores keys that are not shared.
+     *
+     * @throws IOException if a value is not printable ASCII
+     */
+    public static SharedSettings received(Map<String, String> values) throws IOException {
+        if (!values.values().stream().allMatch(PRINTABLE.asMatchPredicate())) {
+            throw new IOException("a cluster-wide setting contains a character that is not printable ASCII");
         }
-        return new SharedSettings(all);
+        Map<String, String> explicit = new HashMap<>(values);
+        explicit.values().removeIf(String::isBlank);
+        return new SharedSettings(explicit);
     }
 
     private Stream<Key<?>> differences(SharedSettings other) {
@@ -88,20 +84,11 @@ public final class SharedSettings {
         return value(key).isEmpty() ? "unset" : value(key);
     }
 
-    /** Returns the values that a node of this kind uses. Long ones are hashed, as release 0.5.0 compares them. */
+    /** Returns the values that a node of this kind uses, as they are shown to the operator. */
     public Map<String, String> summary(NodeKind kind) {
-        Map<String, String> summary = new TreeMap<>();
-        for (Key<?> key : KEYS) {
-            if (kind.hasReplica() || key.scope == Key.Scope.CLUSTER) {
-                String text = format(key);
-                summary.put(
-                        key.name,
-                        text.length() <= MAX_SUMMARY_CHARS
-                                ? text
-                                : "%.20s... (hash %08x)".formatted(text, (int) SharedConfig.digest(text)));
-            }
-        }
-        return summary;
+        return KEYS.stream()
+                .filter(key -> kind.hasReplica() || key.scope == Key.Scope.CLUSTER)
+                .collect(Collectors.toMap(key -> key.name, this::format, (first, _) -> first, TreeMap::new));
     }
 
     /** Returns the mode of replication in a peer's {@link #summary}; empty if it has none that is known here. */

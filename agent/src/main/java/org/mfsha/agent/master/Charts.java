@@ -1,7 +1,5 @@
 package org.mfsha.agent.master;
 
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,7 +15,7 @@ import org.mfsha.moosefs.files.DurableFile;
  * Keeps this node's copy of the data behind MooseFS's charts. mfsmaster saves it once per hour, and reads it after the
  * changelog (chartsdata.c, init.h; 3.0.117 and 4.59.2), so it can be replaced while a standby waits. mfsmaster ignores
  * a damaged file. The modification time identifies a version. Only one thread may call {@link #collectFrom} and
- * {@link #receive}; the other methods are thread-safe, and do not wait for these.
+ * {@link #replace}; the other methods are thread-safe, and do not wait for these.
  */
 public final class Charts {
     static final String NAME = "stats.mfs";
@@ -69,21 +67,14 @@ public final class Charts {
         }
     }
 
-    /** Writes the input of another node's {@link #receive}. It has no data if that node has the same version. */
-    public void send(long peerVersion, OutputStream out) throws IOException {
-        long version = version();
-        new DataOutputStream(out).writeLong(version == peerVersion ? 0 : version);
-        if (version != 0 && version != peerVersion) {
-            Files.copy(file, out);
-        }
+    /** Writes the content of this node's copy, which must exist. */
+    public void copyTo(OutputStream out) throws IOException {
+        Files.copy(file, out);
     }
 
-    /** Replaces this node's copy with the output of {@link #send}. */
-    public void receive(InputStream in) throws IOException {
-        long version = new DataInputStream(in).readLong();
-        if (version != 0) {
-            write(in, version, ".new", file, Optional.empty());
-        }
+    /** Replaces this node's copy with another node's. */
+    public void replace(long version, InputStream content) throws IOException {
+        write(content, version, ".new", file, Optional.empty());
     }
 
     /** The temporary file is outside the reach of mfsmaster's user. */

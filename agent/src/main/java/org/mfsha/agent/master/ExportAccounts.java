@@ -216,7 +216,7 @@ public record ExportAccounts(Map<Account, String> ids) {
 
     /**
      * Describes the IDs that a configuration uses, for example {@code {group staff=50, user web=1001:1001}}. Agents
-     * compare this text and its digest, so it must stay the same as in release 0.5.0.
+     * compare this text and its digest, so it must not change between releases.
      */
     public String describe(SharedConfig config) {
         SortedMap<String, String> used = new TreeMap<>();
@@ -233,7 +233,7 @@ public record ExportAccounts(Map<Account, String> ids) {
         return used.toString();
     }
 
-    /** Encodes the table for disk and network, in lines that {@link SharedConfig#decode} ignores. */
+    /** Encodes the table as the lines of its state file. */
     public List<String> encode() {
         return ids.entrySet().stream()
                 .map(entry -> "account " + entry.getKey().kind() + " " + entry.getValue() + " "

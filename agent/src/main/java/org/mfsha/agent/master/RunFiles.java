@@ -15,9 +15,7 @@ import org.mfsha.linux.gate.PipeGate;
  * @param directory the directory that contains these files for all replicas
  */
 record RunFiles(Path directory) {
-    /** Only release 0.5.0 has written the files {@code cfg.paused}. */
-    private static final Pattern NAME =
-            Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|cfg\\.paused|log|log\\.old|gate|socket)");
+    private static final Pattern NAME = Pattern.compile("mfsmaster-([0-9]+)\\.(cfg|log|log\\.old|gate|socket)");
 
     Path configuration(Path replicaDir) {
         return directory.resolve("mfsmaster-" + replicaDir.getFileName() + ".cfg");

@@ -1,27 +1,24 @@
 package org.mfsha.agent.role;
 
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.requests.Replies;
+import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 
 /** Copies MooseFS's {@link Charts} from the serving mfsmaster to every standby. A failure only loses chart data. */
 public final class ChartsSync {
-    /** The request for the leader's copy. Its body is the version that the sender has. */
-    public static final String REQUEST = "fetch-charts";
-
     private static final Logger LOG = System.getLogger(ChartsSync.class.getName());
     private static final long INTERVAL_SECONDS = 60;
 
@@ -60,12 +57,7 @@ public final class ChartsSync {
             if (unmanagedMaster.hasImportPermit()) {
                 charts.collectFrom(cluster.members().config().master().dataPath());
             } else if (view.leading().isEmpty() && view.leader().isPresent()) {
-                byte[] version = ByteBuffer.allocate(Long.BYTES)
-                        .putLong(charts.version())
-                        .array();
-                try (InputStream reply = cluster.network().request(view.leader().get(), REQUEST, version)) {
-                    charts.receive(reply);
-                }
+                fetch(charts, view.leader().get());
             }
             if (directory.isPresent() && view.leading().isPresent()) {
                 charts.collectFrom(directory.get());
@@ -78,8 +70,24 @@ public final class ChartsSync {
         }
     }
 
-    /** Answers a {@link #REQUEST}. Thread-safe. */
-    public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        launcher.charts().send(new DataInputStream(body).readLong(), response);
+    private void fetch(Charts charts, NodeId leader) throws IOException {
+        var own = new Requests.Version(charts.version());
+        try (Replies<Requests.Version> replies = cluster.network().open(leader, Requests.FETCH_CHARTS, own)) {
+            Requests.Version offered = replies.next();
+            if (isNews(offered, own)) {
+                charts.replace(offered.value(), replies.attachment());
+            }
+        }
+    }
+
+    /** Replies to {@link Requests#FETCH_CHARTS}. Thread-safe. */
+    public void send(Requests.Version known, ReplyWriter<Requests.Version> replies) throws IOException {
+        Charts charts = launcher.charts();
+        var own = new Requests.Version(charts.version());
+        replies.send(own, isNews(own, known) ? charts::copyTo : _ -> {});
+    }
+
+    private static boolean isNews(Requests.Version offered, Requests.Version known) {
+        return offered.value() != 0 && !offered.equals(known);
     }
 }

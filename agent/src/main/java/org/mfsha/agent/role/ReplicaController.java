@@ -1,8 +1,6 @@
 package org.mfsha.agent.role;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -19,6 +17,8 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
@@ -44,10 +44,8 @@ import org.mfsha.agent.replication.upkeep.RealSizeRefresher;
 import org.mfsha.agent.replication.upkeep.ReloadLimit;
 import org.mfsha.agent.replication.upkeep.SessionListPoller;
 import org.mfsha.agent.serving.AbsentMountsTransfer;
-import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplayBarrier;
-import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.FinalPositionFile;
@@ -111,7 +109,7 @@ public final class ReplicaController
     public ReplicaController(
             Config config, CandidateHost host, Cluster cluster, Supplier<List<Condition>> hostConditions)
             throws IOException {
-        var logFetchClient = new LogFetchClient(cluster.network()::request, host.replyRecords());
+        var logFetchClient = new LogFetchClient(cluster.network(), host.replyRecords());
         this.replyRecords = host.replyRecords();
         this.epochUndo = new EpochUndo(host.store());
         this.config = config;
@@ -339,28 +337,18 @@ public final class ReplicaController
                 : Optional.empty();
     }
 
-    /** Returns whether {@link #handle} handles requests with this name. */
-    public boolean canHandle(String request) {
-        return request.equals(LogFetchHandler.REQUEST)
-                || request.equals(AckSubscription.REQUEST)
-                || request.equals(ReplayBarrier.REQUEST)
-                || request.equals(AbsentMountsTransfer.REQUEST)
-                || request.equals(ReservationTransfer.REQUEST);
-    }
-
-    /** Handles another agent's request for changelog entries, acknowledgements, reservations or the replay. */
-    public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        if (request.equals(AckSubscription.REQUEST)) {
-            standbyController.replicator().ackService().handle(body, response);
-        } else if (request.equals(ReplayBarrier.REQUEST)) {
-            ReplayBarrier.handle(lifecycle.state().ifHot(), body, response);
-        } else if (request.equals(AbsentMountsTransfer.REQUEST)) {
-            takeover.absentMounts().handle(response);
-        } else if (request.equals(ReservationTransfer.REQUEST)) {
-            leaderController.reservations().handle(body, response);
-        } else {
-            new LogFetchHandler(() -> lifecycle.state().availableLog(), replyRecords).handle(body, response);
-        }
+    /** Adds the handlers of the requests that concern this node's replica or its leadership. */
+    public void addHandlers(RequestHandlers handlers) {
+        var log = new LogFetchHandler(() -> lifecycle.state().availableLog(), replyRecords);
+        handlers.add(Requests.FETCH_LOG, log::fetch)
+                .addStreaming(Requests.SUBSCRIBE, standbyController.replicator().ackService()::serve)
+                .add(
+                        Requests.AWAIT_REPLAY,
+                        version -> ReplayBarrier.reply(lifecycle.state().ifHot(), version))
+                .add(
+                        Requests.RESERVATIONS,
+                        epoch -> leaderController.reservations().offered(epoch.value()))
+                .add(Requests.ABSENT_MOUNTS, _ -> takeover.absentMounts().reply());
     }
 
     /** Returns the files to archive, or empty if this node is neither a hot standby nor the leader. */

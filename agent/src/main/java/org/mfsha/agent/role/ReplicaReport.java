@@ -121,8 +121,8 @@ public final class ReplicaReport {
         return lifecycle
                 .state()
                 .ifServing()
-                .map(activeMaster -> new Serving(
-                        activeMaster.takeoverEpoch(), activeMaster.recovery(), Optional.of(activeMaster.fileSystem())));
+                .map(activeMaster ->
+                        new Serving(activeMaster.takeoverEpoch(), activeMaster.recovery(), activeMaster.fileSystem()));
     }
 
     /** Returns the address and mount point of each client session in this node's standby. */

@@ -264,7 +264,7 @@ public final class Agent implements AutoCloseable {
 
     private void run() throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler(failures);
-        node.start(operations::handleForwarded);
+        node.start(operations.router()::executeForwarded);
         inSyncWriter.start();
         core.start();
         configureFailback(config);
@@ -341,6 +341,8 @@ public final class Agent implements AutoCloseable {
                 cluster.network().health().rejectedPeers(), cluster.members().cluster()));
         registry.register(cluster.network()::problems);
         registry.register(cluster.members()::problems);
+        registry.register(() ->
+                cluster.peers().incompatibleAgents().problems(cluster.members().cluster()));
         registry.register(web::problems);
         registry.register(() -> dispatcher
                 .voters()

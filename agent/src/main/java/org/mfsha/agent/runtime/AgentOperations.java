@@ -1,8 +1,5 @@
 package org.mfsha.agent.runtime;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -74,7 +71,7 @@ final class AgentOperations {
         this.cluster = cluster;
         this.node = node;
         this.status = status;
-        this.router = new OperationRouter(self, cluster.network()::request, table);
+        this.router = new OperationRouter(self, cluster.network(), table);
         this.switchover = new SwitchoverOperation(
                 self,
                 cluster.core(),
@@ -150,9 +147,9 @@ final class AgentOperations {
         return table;
     }
 
-    /** Executes an operation that another node has forwarded. */
-    void handleForwarded(String request, InputStream body, OutputStream response) throws IOException {
-        router.handle(request, body, response);
+    /** Returns the router, which executes the operations that other nodes forward. */
+    OperationRouter router() {
+        return router;
     }
 
     /**

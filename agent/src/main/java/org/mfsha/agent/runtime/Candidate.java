@@ -18,7 +18,6 @@ import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
-import org.mfsha.agent.admin.readiness.ClientPathProbe;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.requirements.TakeoverCheck;
@@ -27,7 +26,10 @@ import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.StepDown;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.cluster.requests.Requests.ControlLine;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
@@ -35,7 +37,6 @@ import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
-import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
@@ -176,33 +177,21 @@ final class Candidate implements LocalNode {
     }
 
     @Override
-    public void start(StreamHandler operations) throws IOException, InterruptedException {
+    public void start(StreamingHandler<ControlLine, ControlLine> operations) throws IOException, InterruptedException {
         verifier.deleteStaleWorkDirs();
         charts.update(); // Before the first standby, which may take over at once.
         outdatedFiles.start();
         replica.start();
         verifyService.start();
         archiveService.start();
-        requestServers = cluster.network()
-                .serve((request, body, response) ->
-                        handlerOf(request, operations).handle(request, body, response));
-    }
-
-    /** Returns the handler of the named request from another agent. */
-    private StreamHandler handlerOf(String request, StreamHandler operations) {
-        if (request.equals(ClientPathProbe.REQUEST)) {
-            return (_, _, response) -> clientPaths.respondToProbe(response);
-        }
-        if (request.equals(StepDown.DISK_REQUEST)) {
-            return (_, _, response) -> cluster.stepDown().testDisk(response);
-        }
-        if (request.equals(ChartsSync.REQUEST)) {
-            return charts::handle;
-        }
-        if (replica.canHandle(request)) {
-            return replica::handle;
-        }
-        return ConfigSync.REQUESTS.contains(request) ? configSync::handle : operations;
+        var handlers = new RequestHandlers()
+                .addStreaming(Requests.OPERATION, operations)
+                .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
+                .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> clientPaths.respondToProbe(replies))
+                .addStreaming(Requests.FETCH_CHARTS, charts::send);
+        replica.addHandlers(handlers);
+        configSync.addHandlers(handlers);
+        requestServers = cluster.network().serve(handlers.refuseOthers("this node is not a witness"));
     }
 
     @Override

@@ -71,7 +71,7 @@ final class HeartbeatBuilder {
         long now = BootClock.nanos();
         Role role = Role.of(
                 current, kind.get(), replica.filter(ReplicaController::isLoaded).isPresent());
-        // A dissolved node does not report its maintenance mode. The status of every release would advise the operator
+        // A dissolved node does not report its maintenance mode. The status would advise the operator
         // to end that mode, which does not help in a dissolved cluster.
         Optional<String> maintenanceReason =
                 dissolved.get().isPresent() ? Optional.empty() : maintenance.flatMap(Maintenance::blocker);

@@ -55,7 +55,7 @@ final class HeartbeatSender {
             long version = cluster.health().reports().publish(self().name(), report, BootClock.nanos());
             HealthReport health = checks.health().announcing(version);
             cluster.health().accept(self().name(), health);
-            cluster.network().broadcastHeartbeat(now, health, report);
+            cluster.network().broadcastHeartbeat(now, health);
             pause.map(PauseNotice::withoutDetails)
                     .ifPresent(
                             notice -> cluster.network().broadcast(hash -> new PeerMessage.PauseUpdate(hash, notice)));

@@ -13,7 +13,8 @@ import java.util.Optional;
 import java.util.Queue;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
-import org.mfsha.agent.cluster.status.RecordFile;
+import org.mfsha.agent.cluster.requests.RequestType;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.serving.PhaseTimer;
@@ -24,6 +25,7 @@ import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Action;
 import org.mfsha.core.protocol.Event;
+import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
@@ -54,6 +56,12 @@ final class JitWarmup {
 
     /** Runs the given number of simulations, which takes a fraction of a second. */
     static void run(int elections) {
+        PeerCodec.prepare(PeerMessage.class);
+        PeerCodec.prepare(Message.class);
+        for (RequestType<?, ?> type : Requests.ALL) {
+            PeerCodec.prepare(type.body());
+            PeerCodec.prepare(type.reply());
+        }
         for (int i = 0; i < elections; i++) {
             var warmup = new JitWarmup();
             warmup.elect();
@@ -75,7 +83,7 @@ final class JitWarmup {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
-        RecordJson.parse(TakeoverRecord.class, RecordFile.toLine(record));
+        RecordJson.parse(TakeoverRecord.class, RecordJson.toLine(record));
     }
 
     private void elect() {

@@ -12,10 +12,11 @@ import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.VerifyService;
+import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.cluster.requests.Requests.ControlLine;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.NodeReport.Serving;
-import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.role.ReplicaReport;
 import org.mfsha.agent.storage.Dissolution;
@@ -32,7 +33,7 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
      *
      * @param operations handles the operations that other nodes forward
      */
-    void start(StreamHandler operations) throws IOException, InterruptedException;
+    void start(StreamingHandler<ControlLine, ControlLine> operations) throws IOException, InterruptedException;
 
     /** Starts the readiness checks and the other background tasks. Called when the core is running. */
     void startBackgroundTasks();

@@ -124,7 +124,7 @@ final class StatusCollector {
                 synchronous,
                 leader.flatMap(this::recovery),
                 Optional.empty(),
-                leader.flatMap(this::serving).flatMap(Serving::fileSystem));
+                leader.flatMap(this::serving).map(Serving::fileSystem));
         return ruleFor(status).withRedundancy();
     }
 

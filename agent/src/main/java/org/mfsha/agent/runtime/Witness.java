@@ -8,11 +8,14 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.cluster.requests.Requests.ControlLine;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Operation;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.transport.StreamHandler;
 import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
 import org.mfsha.core.NodeKind;
@@ -41,14 +44,10 @@ final class Witness implements LocalNode {
     }
 
     @Override
-    public void start(StreamHandler operations) {
-        requestServers = network.serve((request, body, response) -> {
-            if (request.equals(StepDown.DISK_REQUEST)) {
-                stepDown.testDisk(response);
-            } else {
-                readiness.settings().handle(request, body, response);
-            }
-        });
+    public void start(StreamingHandler<ControlLine, ControlLine> operations) {
+        var handlers = new RequestHandlers().add(Requests.TEST_DISK, _ -> stepDown.testDisk());
+        readiness.settings().addHandler(handlers);
+        requestServers = network.serve(handlers.refuseOthers("this node is a witness, which only votes"));
     }
 
     @Override

@@ -1,8 +1,6 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -10,6 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
@@ -21,9 +20,6 @@ import org.mfsha.moosefs.recovery.AbsentMounts;
  * them, because it may have started from a later checkpoint. A takeover never waits for this copy. Thread-safe.
  */
 public final class AbsentMountsTransfer {
-    /** The name of the request on the wire. The reply is a byte that is 1 if it is final, and the encoded mounts. */
-    public static final String REQUEST = "absent-mounts";
-
     /** The time between two calls of {@link #refresh}. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -45,15 +41,16 @@ public final class AbsentMountsTransfer {
         this.serving = serving;
     }
 
-    /** Replies to a standby's {@link #REQUEST}. The reply is empty unless this node is serving. */
-    public void handle(OutputStream response) throws IOException {
+    /** Replies to a standby's {@link Requests#ABSENT_MOUNTS}. */
+    public Requests.Absences reply() {
         Optional<ActiveMaster> master = serving.get();
-        if (master.isPresent()) {
-            boolean recovered = !master.get().recovery().active();
-            AbsentMounts mounts = master.get().absentMounts();
-            response.write(recovered && mounts.mounts().isEmpty() ? 1 : 0);
-            response.write(mounts.encode());
+        if (master.isEmpty()) {
+            return new Requests.Absences(Optional.empty(), false);
         }
+        boolean recovered = !master.get().recovery().active();
+        AbsentMounts mounts = master.get().absentMounts();
+        return new Requests.Absences(
+                Optional.of(mounts), recovered && mounts.mounts().isEmpty());
     }
 
     /** Updates the copy. The leader keeps one too, because it may be its own successor. May block. */
@@ -67,18 +64,17 @@ public final class AbsentMountsTransfer {
         } else if (view.leader().isPresent()
                 && view.leading().isEmpty()
                 && nodes.self().kind().votes()
-                && !copy.finalIn.equals(OptionalLong.of(view.leaderEpoch()))
-                && !cluster.health().voters().hasOlderCandidate(nodes)) {
+                && !copy.finalIn.equals(OptionalLong.of(view.leaderEpoch()))) {
             fetch(view.leader().get(), view.leaderEpoch(), now);
         }
     }
 
     private void fetch(NodeId leader, long epoch, long now) {
-        try (InputStream reply = cluster.network().request(leader, REQUEST, new byte[0])) {
-            int isFinal = reply.read();
-            if (isFinal >= 0) {
-                AbsentMounts mounts = AbsentMounts.decode(reply.readNBytes(AbsentMounts.MAX_BYTES));
-                copy = new Copy(mounts, now, isFinal == 1 ? OptionalLong.of(epoch) : OptionalLong.empty());
+        try {
+            Requests.Absences reply = cluster.network().call(leader, Requests.ABSENT_MOUNTS, Requests.EMPTY);
+            if (reply.mounts().isPresent()) {
+                copy = new Copy(
+                        reply.mounts().get(), now, reply.isFinal() ? OptionalLong.of(epoch) : OptionalLong.empty());
             }
         } catch (IOException e) {
             // Other checks report an agent that cannot be reached.

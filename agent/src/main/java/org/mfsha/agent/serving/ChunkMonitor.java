@@ -10,7 +10,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -47,7 +46,6 @@ final class ChunkMonitor implements LeaderTask {
     private final VirtualIp virtualIp;
     private final KnownChunkservers known;
     private final Placeholders placeholders;
-    private final BooleanSupplier olderCandidate;
     private final UnverifiedChunks unverified;
     private final MovingChunkservers moving;
 
@@ -73,14 +71,12 @@ final class ChunkMonitor implements LeaderTask {
     private volatile List<Problem> problems = List.of();
 
     /**
-     * @param olderCandidate see {@link PlaceholderPolicy.Sample#olderCandidate}
      * @param enableJobs writes the configuration in which the chunk jobs run, and makes mfsmaster reload it
      */
     ChunkMonitor(
             VirtualIp virtualIp,
             KnownChunkservers known,
             Placeholders placeholders,
-            BooleanSupplier olderCandidate,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
             ChunkHealth health,
@@ -88,7 +84,6 @@ final class ChunkMonitor implements LeaderTask {
         this.virtualIp = virtualIp;
         this.known = known;
         this.placeholders = placeholders;
-        this.olderCandidate = olderCandidate;
         this.unverified = unverified;
         this.moving = moving;
         this.health = health;
@@ -154,8 +149,7 @@ final class ChunkMonitor implements LeaderTask {
         // During the registration, a disconnected chunkserver is not known to be absent.
         ChunkserverList list = registered ? known.update(master) : master.chunkservers();
         ChunkProgress chunks = master.chunkProgress();
-        var sample = new PlaceholderPolicy.Sample(
-                version, list, chunks, registered, known.keepsCopiesApart(), olderCandidate.getAsBoolean());
+        var sample = new PlaceholderPolicy.Sample(version, list, chunks, registered, known.keepsCopiesApart());
         try {
             placeholders.update(master, sample).map(ChunkMonitor::interference).ifPresent(found::add);
         } catch (IOException e) {

@@ -50,9 +50,6 @@ record ChunkTasks(
                 virtualIp,
                 cluster.chunkservers(),
                 placeholders,
-                () -> cluster.health()
-                        .voters()
-                        .hasOlderCandidate(cluster.members().cluster()),
                 unverified,
                 moving,
                 new ChunkHealth(hostNames::of),

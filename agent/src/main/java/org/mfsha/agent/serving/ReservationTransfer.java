@@ -1,16 +1,9 @@
 package org.mfsha.agent.serving;
 
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +13,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.requests.Requester;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
@@ -35,21 +29,18 @@ import org.mfsha.moosefs.wire.ReservationClient;
  * the takeover: the recovery proxy then delays the appends, as it does after a crash. Thread-safe.
  */
 public final class ReservationTransfer {
-    /** The name of the request on the wire. Its body is the epoch whose reservations are requested. */
-    public static final String REQUEST = "reservations";
-
     private static final Logger LOG = System.getLogger(ReservationTransfer.class.getName());
 
     /** Limits each of reading, fetching and restoring, because all clients wait meanwhile. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private final VirtualIp virtualIp;
-    private final Network network;
+    private final Requester network;
     private volatile Offer offer = new Offer(0, AppendReservations.UNKNOWN);
 
     private record Offer(long epoch, AppendReservations reservations) {}
 
-    public ReservationTransfer(VirtualIp virtualIp, Network network) {
+    public ReservationTransfer(VirtualIp virtualIp, Requester network) {
         this.virtualIp = virtualIp;
         this.network = network;
     }
@@ -77,14 +68,10 @@ public final class ReservationTransfer {
         offer = new Offer(master.lineage().epoch(), found.incompleteFor(unsettled));
     }
 
-    /** Replies to the successor's {@link #REQUEST}. */
-    public void handle(InputStream body, OutputStream response) throws IOException {
-        var out = new DataOutputStream(new BufferedOutputStream(response));
-        offered(new DataInputStream(body).readLong()).writeTo(out);
-        out.flush();
-    }
-
-    private AppendReservations offered(long epoch) {
+    /**
+     * Returns the reservations that this node has offered at the end of an epoch, for {@link Requests#RESERVATIONS}.
+     */
+    public AppendReservations offered(long epoch) {
         Offer current = offer;
         return current.epoch == epoch ? current.reservations : AppendReservations.UNKNOWN;
     }
@@ -100,12 +87,7 @@ public final class ReservationTransfer {
         if (leader.equals(request.lineage().last().orElseThrow().leader())) {
             return CompletableFuture.completedFuture(offered(epoch));
         }
-        var task = new FutureTask<>(() -> {
-            byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(epoch).array();
-            try (var in = new DataInputStream(new BufferedInputStream(network.request(leader, REQUEST, body)))) {
-                return AppendReservations.readFrom(in);
-            }
-        });
+        var task = new FutureTask<>(() -> network.call(leader, Requests.RESERVATIONS, new Requests.Epoch(epoch)));
         Workers.startWhenPossible("fetch-reservations", task::run);
         return task;
     }

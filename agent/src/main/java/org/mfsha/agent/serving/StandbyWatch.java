@@ -116,7 +116,7 @@ final class StandbyWatch implements LeaderTask {
         var self = new NodeId(cluster.members().cluster().self().name());
         try (var subscription = AckSubscription.open(cluster.network(), self, standby, epoch.getAsLong(), key)) {
             sync.subscribe(standby, subscription.link().local(), subscription.standbyAddress(), key);
-            while (needsAcks() && subscription.keepalives().read() >= 0) {
+            while (needsAcks() && subscription.replies().awaitKeepAlive()) {
                 receivedKeepalive = true;
                 if (!subscription.link().equals(cluster.network().linkTo(standby))) {
                     break;

@@ -195,7 +195,6 @@ public record TakeoverRequest(
             boolean coldStart) {
         List<String> warnings = new ArrayList<>();
         if (unverifiedChunks > 0) {
-            // Release 0.5.0 searches the warning for these words.
             warnings.add(unverifiedChunks + " chunk operations are unverified: see the new leader's log");
         }
         if (!idsAreSafe) {

@@ -30,7 +30,7 @@ public final class SyncedCheckpoint {
         return link;
     }
 
-    /** Returns the linked checkpoint; empty in a replica that release 0.1.0 or a rollback has created. */
+    /** Returns the linked checkpoint; empty in a replica that a rollback has created. */
     public static Optional<MetadataFile> open(Path replicaDir) throws IOException {
         Path link = replicaDir.resolve(NAME);
         return Files.exists(link) ? Optional.of(MetadataFile.open(link)) : Optional.empty();

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.backup.archive.Archive;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.backup.archive.ReplicaDirScanner;
+import org.mfsha.agent.cluster.status.TestJson;
 import org.mfsha.core.history.Lineage;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Tests the archive and restore commands without a running agent. Epoch 1 reached version 130, and epoch 2 continued
@@ -80,10 +80,10 @@ class ArchiveCommandsTest {
     void listSupportsJsonOutput() throws Exception {
         assertThat(run("archive", "list", "--json")).isZero();
 
-        Map<String, Object> list = JSON.std.mapFrom(out.toString());
+        Map<String, Object> list = TestJson.parseObject(out.toString());
         assertThat(list).containsEntry("epoch", 2).containsEntry("divergedEpochs", List.of(1));
         assertThat(list.get("restorable").toString())
-                .matches("\\[\\{first=10, from=[0-9]+, last=160, to=" + (ArchiveFixtures.START_SECONDS + 159) + "}]");
+                .matches("\\[\\{first=10, last=160, from=[0-9]+, to=" + (ArchiveFixtures.START_SECONDS + 159) + "}]");
     }
 
     @Test

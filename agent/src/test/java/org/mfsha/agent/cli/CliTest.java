@@ -30,6 +30,7 @@ import org.mfsha.agent.cluster.status.FailoverPreview;
 import org.mfsha.agent.cluster.status.LostChangeList;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.cluster.status.TestJson;
 import org.mfsha.agent.cluster.status.Verification;
 import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.Config;
@@ -380,7 +381,7 @@ final class CliTest {
             assertThat(run("history", "--lost", "4", "--json", "-c", config.toString()))
                     .isZero();
         }
-        Map<String, Object> json = tools.jackson.jr.ob.JSON.std.mapFrom(out.toString());
+        Map<String, Object> json = TestJson.parseObject(out.toString());
         assertThat(json).containsEntry("count", 3);
         assertThat((List<?>) json.get("changes")).hasSize(3);
     }

@@ -55,7 +55,6 @@ class DeletionProtocolTest {
 
         void restart() {
             record = new DeletionProtocol(this, LEASE, now);
-            peers().forEach(peer -> record.reported(peer, true));
         }
 
         @Override
@@ -164,22 +163,20 @@ class DeletionProtocolTest {
         assertThat(verdicts).containsExactly("deletion", "next");
 
         m1.reachable = true;
-        m1.record.reported("m2", true);
         run(1_100);
         witness.reachable = false;
         assertThat(takeOver(m1, m2)).hasSize(2);
     }
 
     @Test
-    void nodeThatTimedOutIsAwaitedAgainAfterItsReplyButNotAfterItsReport() {
+    void nodeThatTimedOutIsAwaitedAgainOnlyAfterItsReply() {
         external = true;
         m1.reachable = false;
         delete(m1);
         run(LEASE.toMillis() + 300);
-        m1.record.reported("m2", true);
-        offer(m1, "after report", new Deletion(CONNECTION, 8));
+        offer(m1, "while silent", new Deletion(CONNECTION, 8));
         run(10);
-        assertThat(verdicts).containsExactly("deletion", "after report");
+        assertThat(verdicts).containsExactly("deletion", "while silent");
 
         m1.reachable = true;
         run(1_100);
@@ -250,20 +247,5 @@ class DeletionProtocolTest {
         m2.restart();
 
         assertThat(takeOver(m1, m2)).containsExactlyInAnyOrderElementsOf(many.subList(1, many.size()));
-    }
-
-    @Test
-    void nodesOfFirstReleaseGetNoMessagesAndAreNotAwaited() {
-        for (Node old : List.of(m2, witness)) {
-            m1.record.reported(old.name, false);
-            old.received = 0;
-        }
-        m1.serve();
-        delete(m1);
-        run(10);
-
-        assertThat(verdicts).containsExactly("deletion");
-        assertThat(m1.record.isCollected(now)).isTrue();
-        assertThat(m2.received + witness.received).isZero();
     }
 }

@@ -104,7 +104,6 @@ final class DeletionSimulation {
             serving.stream().filter(each -> each.node == this).toList().forEach(Leader::stop);
             peers = nodes.keySet().stream().filter(peer -> !peer.equals(name)).toList();
             record = new DeletionProtocol(this, Duration.ofNanos(LEASE), now);
-            peers.forEach(peer -> record.reported(peer, true));
         }
 
         /** Returns one page of the record. The argument is that of {@link Kind#QUERY}. */

@@ -15,10 +15,17 @@ import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PauseNotice;
 import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.codec.PeerStatus;
+import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.transport.Received;
+import org.mfsha.agent.config.Addresses;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.ElectionMode;
+import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Event;
@@ -75,7 +82,7 @@ final class MessageDispatcherTest {
     @Test
     void recordsHeartbeatInPeerTable() {
         var status = PeerStatuses.full(Role.LEADER, new Position(4, 9), 0, "");
-        receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, status)));
+        receive(PeerCodec.encode(heartbeat(7, status)));
 
         assertThat(peers.of(new NodeId("b")).orElseThrow().status()).isEqualTo(status);
     }
@@ -83,7 +90,7 @@ final class MessageDispatcherTest {
     @Test
     void ignoresElectionMessageWithOtherSettingsHashAndTracksMismatchedPeer() {
         receive(PeerCodec.encode(new PeerMessage.ElectionMessage(8, new Message.LeaseDenied(5, 6))));
-        receive(PeerCodec.encode(new PeerMessage.Heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        receive(PeerCodec.encode(heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
         receive(PeerCodec.encode(LEASE_DENIED));
 
         assertThat(coreEvents)
@@ -91,14 +98,14 @@ final class MessageDispatcherTest {
                 .containsExactly(new Event.Received(new NodeId("b"), new Message.LeaseDenied(1, 2)));
         assertThat(peers.mismatchedPeers()).containsExactly(new NodeId("b"));
 
-        receive(PeerCodec.encode(new PeerMessage.Heartbeat(7, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        receive(PeerCodec.encode(heartbeat(7, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
         assertThat(peers.mismatchedPeers()).isEmpty();
     }
 
     @Test
     void fencesAcrossClustersDespiteOtherSettingsAndIgnoresTheirConfigurationVersion() {
         senderIsMember = false;
-        receive(PeerCodec.encode(new PeerMessage.Heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
+        receive(PeerCodec.encode(heartbeat(8, PeerStatuses.of(Role.STANDBY, new Position(4, 9)))));
         receive(PeerCodec.encode(new PeerMessage.ElectionMessage(8, 99, new Message.Superseded(5))));
 
         var sender = new NodeId("b");
@@ -118,13 +125,36 @@ final class MessageDispatcherTest {
 
     @Test
     void skipsInvalidMessagesAndHandlesNextMessage() {
-        receive(new byte[] {1, 9});
+        receive(new byte[] {2, 0, 9});
         receive(new byte[] {77});
         receive(new byte[0]);
         receive(PeerCodec.encode(LEASE_DENIED));
 
         assertThat(coreEvents).hasSize(1);
         assertThat(peers.of(new NodeId("b"))).isEmpty();
+    }
+
+    @Test
+    void remembersAgentOfAnotherProtocolVersionUntilItIsUpgraded() {
+        var self = new Node("a", Addresses.parse("127.0.0.1"), NodeKind.CANDIDATE);
+        var sender = new Node("b", Addresses.parse("127.0.0.2"), NodeKind.CANDIDATE);
+        var cluster = new ClusterConfig(self, List.of(self, sender), 9430, ElectionMode.EXTERNAL, 1_200);
+        IncompatibleAgents incompatible = peers.incompatibleAgents();
+        byte[] otherVersion = PeerCodec.encode(LEASE_DENIED);
+        otherVersion[0]--;
+
+        receive(otherVersion);
+        assertThat(coreEvents).isEmpty();
+        assertThat(incompatible.problems(cluster)).extracting(Problem::subject).containsExactly("b");
+        assertThat(incompatible.dangerWithoutQuorum(cluster)).isPresent();
+
+        receive(PeerCodec.encode(LEASE_DENIED));
+        assertThat(incompatible.problems(cluster)).isEmpty();
+        assertThat(incompatible.dangerWithoutQuorum(cluster)).isEmpty();
+    }
+
+    private static PeerMessage heartbeat(long settingsHash, PeerStatus status) {
+        return new PeerMessage.Heartbeat(settingsHash, status, "53022ff9", Optional.empty());
     }
 
     private void receive(byte[] payload) {

@@ -3,10 +3,9 @@ package org.mfsha.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.codec.PeerMessage;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.NodeReport;
 import org.mfsha.agent.cluster.status.ProblemId;
 
@@ -20,7 +19,7 @@ final class ReportTableTest {
     void fetchFirstVersion() {
         assertThat(table.onAnnounced("m1", 1, 0)).isTrue();
         assertThat(table.current("m1", false, 0)).isEmpty();
-        table.onFetched("m1", new ReportTable.Versioned(1, HEALTHY));
+        table.onFetched("m1", new Requests.Report(1, HEALTHY));
     }
 
     @Test
@@ -54,7 +53,7 @@ final class ReportTableTest {
         assertThat(table.onAnnounced("m1", 1, due + LATER)).isTrue();
         assertThat(table.current("m1", false, due + LATER)).isEmpty();
 
-        table.onFetched("m1", new ReportTable.Versioned(1, HEALTHY));
+        table.onFetched("m1", new Requests.Report(1, HEALTHY));
         assertThat(table.current("m1", false, due + LATER)).isPresent();
         assertThat(table.onAnnounced("m1", 1, due + LATER)).isFalse();
     }
@@ -63,7 +62,7 @@ final class ReportTableTest {
     void lateReplyIsAsOldAsItsRequest() {
         table.onAnnounced("m1", 2, 0);
         table.onAnnounced("m1", 3, LATER);
-        table.onFetched("m1", new ReportTable.Versioned(2, HEALTHY));
+        table.onFetched("m1", new Requests.Report(2, HEALTHY));
 
         assertThat(table.current("m1", false, LATER)).isEmpty();
     }
@@ -96,14 +95,5 @@ final class ReportTableTest {
         assertThat(table.publish("m2", NodeReport.of(List.of()), 1)).isEqualTo(first);
         assertThat(table.publish("m2", changed, 2)).isNotEqualTo(first);
         assertThat(new ReportTable().publish("m2", HEALTHY, 0)).isNotEqualTo(first);
-    }
-
-    @Test
-    void downgradedNodeIsUnknownUntilItsProblemsArrive() {
-        table.onLegacyMessage("m1", new PeerMessage.LegacySettings(Map.of("SYNCHRONOUS", "on")), 1);
-        assertThat(table.current("m1", false, 1)).isEmpty();
-
-        table.onLegacyMessage("m1", new PeerMessage.LegacyHealth(PeerStatuses.healthWith(List.of()), List.of(), ""), 2);
-        assertThat(table.current("m1", true, 2).orElseThrow().settings()).hasSize(1);
     }
 }

@@ -301,7 +301,7 @@ final class TakeoverHistoryTest {
     void mountThatReturnsAfterTheRecoveryIsRemovedFromItsRecord() throws IOException {
         history.add(record(5, PHASES, List.of()));
         for (List<Long> absent : List.of(List.of(3L), List.<Long>of())) {
-            var appends = new AppendOutcome(false, 0, List.of(), absent);
+            var appends = new AppendOutcome(false, 0, List.of(), absent, Optional.empty());
             report(5, StatusExamples.recovered(Optional.empty(), Optional.of(appends)));
             open();
 

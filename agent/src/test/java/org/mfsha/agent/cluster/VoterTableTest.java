@@ -39,21 +39,8 @@ final class VoterTableTest {
     }
 
     @Test
-    void candidateOfTheReleaseWithoutPlaceholdersIsOlder() {
-        table.accept("m2", new VoterReport(true, false));
-        assertThat(table.hasOlderCandidate(cluster)).isFalse();
-
-        table.accept("m3", new VoterReport(true, false, 1));
-        assertThat(table.hasOlderCandidate(cluster)).isTrue();
-    }
-
-    @Test
-    void olderCandidateAndIncompleteStandbyPresumeNoOpens() {
+    void incompleteStandbyPresumesNoOpens() {
         var health = new HealthTable();
-        health.voters().accept("m2", new VoterReport(true, false, 1));
-        assertThat(health.allCandidatesPresumeOpens(cluster)).isFalse();
-
-        health.voters().accept("m2", new VoterReport(true, false));
         assertThat(health.allCandidatesPresumeOpens(cluster)).isTrue();
 
         var incomplete = ProblemId.STANDBY_TRACKING_INCOMPLETE.problem("m3", "too many open files", "");

@@ -14,22 +14,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.codec.MessageTypes;
 import org.mfsha.agent.cluster.crypto.DatagramSecurity;
 import org.mfsha.agent.cluster.crypto.DecryptResult;
 import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.cluster.crypto.KeyRing;
-import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
@@ -43,53 +40,26 @@ import org.mfsha.agent.storage.VoterStateFile;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.DurableFile;
-import tools.jackson.jr.ob.JSON;
 
 /**
- * Checks the promises of docs/reference/compatibility.md against the data in {@code src/test/resources/releases}. Never
- * change that data. To add a release, start a lab, write a file, apply new exports, switch over twice, verify m2, put
- * it into maintenance mode, and save the same files from m2 as for the preceding release. Write the files that this
- * does not produce with the classes that read them here.
+ * Checks the promises of docs/reference/compatibility.md against the data in {@code
+ * src/test/resources/previous-release}. Only a release replaces that data: start a lab, write a file, apply new
+ * exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the files
+ * that this does not produce with the classes that read them here.
  */
 final class CompatibilityTest {
-    private static final String PREVIOUS = "0.5.0";
+    private final Path release = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/previous-release");
 
-    private static final String CURRENT = "0.6.0";
-    private static final Path RELEASES = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases");
-
-    static Stream<Path> supportedReleases() {
-        return Stream.of(PREVIOUS, CURRENT).map(RELEASES::resolve);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", PREVIOUS, CURRENT})
-    void readsArchiveAndKeyFileOfEveryRelease(String version, @TempDir Path directory) throws Exception {
-        Path stored = RELEASES.resolve(version);
-        Catalogue catalogue = Catalogue.ofNode(stored.resolve("data"));
-        Path keyFile = Files.copy(stored.resolve("key.txt"), directory.resolve("mfsha.key"));
-        Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
-
-        assertThat(KeyFile.read(keyFile)).isNotNull();
-        assertThat(catalogue.problems()).isEmpty();
-        assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
-                .isNotEmpty();
-        for (Segment segment : catalogue.segments()) {
-            segment.check();
-        }
-    }
-
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void acceptsConfigurationWithEveryKeyOfInternalElection(Path release) throws Exception {
+    @Test
+    void acceptsConfigurationWithEveryKeyOfInternalElection() throws Exception {
         Config config = new ConfigReader(new FakeHost()).read(release.resolve("mfsha.cfg"));
 
         assertThat(config.cluster().self().name()).isEqualTo("m1");
         assertThat(config.warnings()).noneMatch(warning -> warning.message().contains("is ignored"));
     }
 
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void readsDataDirectory(Path release, @TempDir Path data) throws Exception {
+    @Test
+    void readsDataDirectory(@TempDir Path data) throws Exception {
         Path stored = release.resolve("data");
         try (Stream<Path> files = Files.walk(stored)) {
             for (Path file : files.toList()) {
@@ -136,25 +106,27 @@ final class CompatibilityTest {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void readsAndWritesAllMembersOfJsonOutput(Path release) throws IOException {
-        Object status = JSON.std.anyFrom(Files.readString(release.resolve("status.json")));
-        Object history = JSON.std.anyFrom(Files.readString(release.resolve("history.json")));
+    @Test
+    void readsAndWritesAllMembersOfJsonOutput() throws IOException {
+        Object status = RecordJson.parse(Object.class, Files.readString(release.resolve("status.json")));
+        Object history = RecordJson.parse(Object.class, Files.readString(release.resolve("history.json")));
 
-        assertContains(RecordJson.toJsonValue(RecordJson.read(Status.class, status)), status);
-        assertContains(RecordJson.toJsonValue(RecordJson.readList(TakeoverRecord.class, history)), history);
+        assertContains(reparse(RecordJson.read(Status.class, status)), status);
+        assertContains(reparse(RecordJson.readList(TakeoverRecord.class, history)), history);
+    }
+
+    private static Object reparse(Object value) {
+        return RecordJson.parse(Object.class, RecordJson.toLine(value));
     }
 
     /** After an upgrade of the package, the new commands query the old agent. */
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void readsRemovedProblemIdsAndListsThemInTheChangelog(Path release) throws IOException {
+    @Test
+    void readsRemovedProblemIdsAndListsThemInTheChangelog() throws IOException {
         String changelog = Files.readString(Path.of(System.getProperty("mfsha.root"), "CHANGELOG.md"));
         for (String id : Files.readAllLines(release.resolve("problem-ids.txt"))) {
-            Problem problem = RecordJson.read(Problem.class, Map.of("id", id, "message", ""));
-            if (!problem.id().label().equals(id)) {
-                assertThat(problem.id()).isEqualTo(ProblemId.AGENT_OUTDATED);
+            ProblemId read = RecordJson.read(ProblemId.class, id);
+            if (!read.label().equals(id)) {
+                assertThat(read).isEqualTo(ProblemId.AGENT_OUTDATED);
                 assertThat(changelog).contains("`" + id + "`");
             }
         }
@@ -174,33 +146,47 @@ final class CompatibilityTest {
                     assertContains(((List<?>) current).get(i), items.get(i));
                 }
             }
-            default -> assertThat(JSON.std.asString(current)).isEqualTo(JSON.std.asString(stored));
+            default -> assertThat(RecordJson.toLine(current)).isEqualTo(RecordJson.toLine(stored));
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void keepsNamesAndTypesOfMetrics(Path release) throws IOException {
+    @Test
+    void keepsNamesAndTypesOfMetrics() throws IOException {
         assertThat(Metrics.ALL)
                 .map(metric -> "# TYPE " + metric.name() + " " + metric.kind())
                 .containsAll(Files.readAllLines(release.resolve("metrics.txt")));
     }
 
-    /** The file has one message of each type per line, from {@code RandomPeerMessages}, in base64. */
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void decodesPeerMessagesAndOnlyAppendsFields(Path release) throws IOException {
-        for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
-            byte[] stored = Base64.getDecoder().decode(line);
+    /** A release copies {@code agent/target/messages.txt}, which this test writes. */
+    @Test
+    void onlyAppendsOptionalFieldsToMessagesBetweenAgents() throws IOException {
+        Map<String, List<String>> current = MessageTypes.layout();
+        Files.write(
+                Path.of(System.getProperty("mfsha.root"), "agent/target/messages.txt"),
+                current.entrySet().stream()
+                        .map(type -> type.getKey() + ": " + String.join("; ", type.getValue()))
+                        .toList());
 
-            assertThat(PeerCodec.encode(PeerCodec.decode(stored))).startsWith(stored);
+        for (String line : Files.readAllLines(release.resolve("messages.txt"))) {
+            String[] fields = line.split(": ?|; ");
+            String type = fields[0];
+            List<String> stored = List.of(fields).subList(1, fields.length);
+            assertThat(current).containsKey(type);
+            List<String> parts = current.get(type);
+            if (type.startsWith("record")) {
+                assertThat(parts.stream().limit(stored.size())).as(type).isEqualTo(stored);
+                assertThat(parts.stream().skip(stored.size()))
+                        .as("the new components of " + type)
+                        .allMatch(component -> component.startsWith("Optional<"));
+            } else {
+                assertThat(parts).as(type).containsAll(stored);
+            }
         }
     }
 
     /** The datagram is the first from m2 to m1, with the older of the two keys in the key file. */
-    @ParameterizedTest
-    @MethodSource("supportedReleases")
-    void readsKeyFileAndAuthenticatesDatagram(Path release, @TempDir Path directory) throws Exception {
+    @Test
+    void readsKeyFileAndAuthenticatesDatagram(@TempDir Path directory) throws Exception {
         Path keyFile = Files.copy(release.resolve("key.txt"), directory.resolve("mfsha.key"));
         Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
         byte[] datagram = Base64.getMimeDecoder().decode(Files.readAllBytes(release.resolve("datagram.txt")));

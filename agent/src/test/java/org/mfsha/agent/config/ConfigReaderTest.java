@@ -405,16 +405,6 @@ final class ConfigReaderTest {
     }
 
     @Test
-    void onlyWarnsAboutRemovedKeys() throws Exception {
-        String removed = "RENEW_MILLIS = 100\nDRIFT_MARGIN_MILLIS = 50\n";
-
-        assertThat(read(VALID_CONFIG + removed).warnings())
-                .hasSize(2)
-                .allMatch(warning -> warning.message().contains("is ignored"))
-                .noneMatch(ConfigProblem::critical);
-    }
-
-    @Test
     void warnsAboutEvenNumberOfVoters() throws Exception {
         assertThat(read(VALID_CONFIG.replace("w1@10.77.0.21", "w1@10.77.0.21, w2@10.77.0.22"))
                         .warnings())

@@ -97,7 +97,7 @@ final class KeyTest {
         assertThat(newValue).isNotEqualTo(oldValue);
 
         SharedSettings received =
-                SharedSettings.decode(SharedSettings.of(sender).encode());
+                SharedSettings.received(SharedSettings.of(sender).toMap());
         Object applied = received.appliedTo(receiver).value(key);
         received.writeTo(file);
         Object restarted = reader.read(file).value(key);

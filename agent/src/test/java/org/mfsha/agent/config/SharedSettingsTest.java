@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,19 +36,21 @@ final class SharedSettingsTest {
 
     @Test
     void anotherNodeCannotSetProgramsOrPaths() throws Exception {
-        SharedSettings.decode("SYNCHRONOUS=strict;MASTER_PROGRAM=/injected;HOOKS_PATH=/injected")
+        SharedSettings.received(
+                        Map.of("SYNCHRONOUS", "strict", "MASTER_PROGRAM", "/injected", "HOOKS_PATH", "/injected"))
                 .writeTo(file);
 
         assertThat(file).content().contains("SYNCHRONOUS = strict").doesNotContain("injected");
         for (String lineBreak : List.of("\n", "\r")) {
-            assertThatThrownBy(() -> SharedSettings.decode("SYNCHRONOUS=on" + lineBreak + "HOOKS_PATH=/injected"))
+            assertThatThrownBy(() ->
+                            SharedSettings.received(Map.of("SYNCHRONOUS", "on" + lineBreak + "HOOKS_PATH=/injected")))
                     .isInstanceOf(IOException.class);
         }
     }
 
     @Test
     void defaultReplacesLocalValueAtTheNextRestart() throws Exception {
-        SharedSettings settings = SharedSettings.decode("LEASE_MILLIS=300");
+        SharedSettings settings = SharedSettings.received(Map.of("LEASE_MILLIS", "300"));
 
         assertThat(settings.appliedTo(running).value(Key.DETECTION_MILLIS)).isEqualTo(550);
         settings.writeTo(file);
@@ -58,15 +62,22 @@ final class SharedSettingsTest {
     }
 
     @Test
-    void exchangesAndComparesSameValuesAsFirstRelease() throws Exception {
-        String released = "SYNCHRONOUS=strict;FAILBACK_SECONDS=1;METALOGGERS=10.0.0.1, 10.0.1.0/24;"
-                + "MASTER_HANG_MILLIS=200;START_TIMEOUT_MILLIS=300;CHUNKSERVER_WAIT_MILLIS=4;"
-                + "REPLICATIONS_DELAY_SECONDS=5;LEASE_MILLIS=600;DETECTION_MILLIS=700;"
-                + "SETTLE_MILLIS=800";
+    void ignoresUnknownKeysAndComparesOnlyTheKeysThatANodeUses() throws Exception {
+        Map<String, String> sent = Map.of(
+                "SYNCHRONOUS",
+                "strict",
+                "METALOGGERS",
+                "10.0.0.1, 10.0.1.0/24",
+                "LEASE_MILLIS",
+                "600",
+                "DETECTION_MILLIS",
+                "700");
+        Map<String, String> withUnknownKey = new HashMap<>(sent);
+        withUnknownKey.put("KEY_OF_LATER_RELEASE", "1");
 
-        SharedSettings settings = SharedSettings.decode(released + ";RENEW_MILLIS=150;KEY_OF_LATER_RELEASE=1");
+        SharedSettings settings = SharedSettings.received(withUnknownKey);
 
-        assertThat(settings.encode().split(";", -1)).contains(released.split(";", -1));
+        assertThat(settings.toMap()).containsAllEntriesOf(sent).doesNotContainKey("KEY_OF_LATER_RELEASE");
         assertThat(settings.summary(NodeKind.WITNESS))
                 .containsKeys("LEASE_MILLIS", "DETECTION_MILLIS", "SETTLE_MILLIS")
                 .doesNotContainKeys("SYNCHRONOUS", "METALOGGERS");
@@ -76,14 +87,5 @@ final class SharedSettingsTest {
                         "DETECTION_MILLIS: 550 -> 700 (after a restart of the agent)",
                         "LEASE_MILLIS: 500 -> 600 (after a restart of ALL agents together;"
                                 + " an agent that restarts alone leaves the quorum)");
-    }
-
-    @Test
-    void summariesOfLongListsAreShortAndDistinct() throws Exception {
-        String list = "METALOGGERS=" + "10.0.0.1,".repeat(200);
-
-        assertThat(SharedSettings.decode(list + "10.0.0.2").summary(NodeKind.CANDIDATE))
-                .isNotEqualTo(SharedSettings.decode(list + "10.0.0.3").summary(NodeKind.CANDIDATE))
-                .allSatisfy((_, value) -> assertThat(value).hasSizeLessThanOrEqualTo(40));
     }
 }

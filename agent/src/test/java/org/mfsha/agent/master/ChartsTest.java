@@ -34,12 +34,10 @@ final class ChartsTest {
 
         Files.setLastModifiedTime(saved, FileTime.fromMillis(7_000));
         leader.collectFrom(serving);
-        for (int expectedBytes : new int[] {14, 8}) {
-            var wire = new ByteArrayOutputStream();
-            leader.send(standby.version(), wire);
-            assertThat(wire.size()).isEqualTo(expectedBytes);
-            standby.receive(new ByteArrayInputStream(wire.toByteArray()));
-        }
+        var wire = new ByteArrayOutputStream();
+        leader.copyTo(wire);
+        standby.replace(leader.version(), new ByteArrayInputStream(wire.toByteArray()));
+        assertThat(standby.version()).isEqualTo(7_000);
         PosixFileAttributes owner = Files.readAttributes(replica, PosixFileAttributes.class);
         standby.installInto(replica, new Ownership(owner.owner(), owner.group(), owner.owner()));
         assertThat(replica.resolve("stats.mfs")).hasContent("charts");

@@ -72,12 +72,7 @@ final class ExportAccountsTest {
     }
 
     @Test
-    void sharesAMessageWithTheConfiguration() throws Exception {
-        SharedConfig config = config("* / mapall=web\n");
-        List<String> message =
-                Stream.concat(config.encode().stream(), KNOWN.encode().stream()).toList();
-
-        assertThat(SharedConfig.decode(message)).isEqualTo(config);
-        assertThat(ExportAccounts.decode(message)).isEqualTo(KNOWN);
+    void decodesItsOwnEncoding() {
+        assertThat(ExportAccounts.decode(KNOWN.encode())).isEqualTo(KNOWN);
     }
 }

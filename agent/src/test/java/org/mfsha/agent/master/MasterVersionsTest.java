@@ -90,7 +90,6 @@ class MasterVersionsTest {
         assertThat(versions.isReplaced()).isFalse();
     }
 
-    /** Release 0.2.0 reads only the version from a heartbeat. */
     @Test
     void textOfReleaseContainsVersionAsMfsmasterPrintsIt() {
         MasterRelease release = new MasterRelease(new MooseVersion(4, 59, 2), Optional.of("0000abcd"));

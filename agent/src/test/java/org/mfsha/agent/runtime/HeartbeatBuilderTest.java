@@ -61,7 +61,7 @@ class HeartbeatBuilderTest {
         assertThat(buildHeartbeat(Views.idle(behind)).status().hot()).isTrue();
     }
 
-    /** An older node would advise to end the maintenance if it saw that role. */
+    /** The status would advise to end the maintenance if a node reported that role. */
     @Test
     void dissolutionReplacesEveryOtherReasonAndItsRemedy() throws IOException {
         Maintenance.open(directory.resolve("maintenance"), Views.SELF.name()).enable("root@m1");

@@ -24,6 +24,7 @@ import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.StatusExamples;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
@@ -359,7 +360,7 @@ final class ProblemCollectorTest {
         return new NodeStatus(
                 name,
                 "candidate",
-                Role.parse(role),
+                RecordJson.read(Role.class, role),
                 reachable,
                 hot,
                 reason,

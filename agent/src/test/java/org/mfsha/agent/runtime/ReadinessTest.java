@@ -81,7 +81,6 @@ final class ReadinessTest {
 
     @Test
     void inactiveInterposerIsReportedOnStandbyButBlocksOnlyInStrictMode() throws Exception {
-        // Older agents take synchronous-failed for a statement about the leader.
         node.reconfigure(values -> values.withSync(SynchronousStandbys.Mode.ON));
         assertThat(node.cluster.problems().list())
                 .map(Problem::id)

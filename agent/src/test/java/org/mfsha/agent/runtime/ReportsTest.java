@@ -72,7 +72,7 @@ final class ReportsTest {
         }
 
         void listen() throws IOException, InterruptedException {
-            node.start((_, _, _) -> {});
+            node.start((_, _) -> {});
         }
 
         @Override

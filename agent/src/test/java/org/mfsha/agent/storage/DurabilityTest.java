@@ -3,7 +3,6 @@ package org.mfsha.agent.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -67,10 +66,9 @@ final class DurabilityTest {
     /** The modification time is the version of the charts, so an empty file would never be replaced. */
     @Test
     void receivedChartsAreFsynced() throws Exception {
-        var message =
-                new ByteArrayInputStream(ByteBuffer.allocate(14).putLong(7_000).array());
+        var content = new ByteArrayInputStream(new byte[6]);
 
-        assertThat(DiskTrace.of(() -> new Charts(root).receive(message)).synced())
+        assertThat(DiskTrace.of(() -> new Charts(root).replace(7_000, content)).synced())
                 .containsExactly(root.resolve("stats.mfs.new"), root);
     }
 }

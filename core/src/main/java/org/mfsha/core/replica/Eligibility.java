@@ -30,6 +30,8 @@ public final class Eligibility {
         /** Another node is replacing the cluster with a plain mfsmaster, or has done so. */
         DISSOLVED(Kind.DANGER),
         MAINTENANCE(Kind.OPERATOR),
+        /** Only with external election, which has no quorum that would exclude a second leader. */
+        RELEASE_INCOMPATIBLE(Kind.DANGER),
         NO_REPLICA(Kind.UNABLE),
         MASTER_STOPPED(Kind.UNABLE),
         /** The host refuses the files, descriptors or threads that a takeover needs. */

@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.mfsha.lab.LabException;
 import org.mfsha.lab.control.JsonFields;
+import org.mfsha.lab.system.Json;
 import tools.jackson.core.JacksonException;
-import tools.jackson.jr.ob.JSON;
 
 /** Stores each cell's trials in a JSON Lines file. The caller must be the only writer. */
 record CellFiles(Path directory) {
@@ -46,7 +46,7 @@ record CellFiles(Path directory) {
         for (String line :
                 new String(bytes, 0, end, StandardCharsets.UTF_8).lines().toList()) {
             try {
-                records.add(TrialRecord.of(JsonFields.of(JSON.std.mapFrom(line))));
+                records.add(TrialRecord.of(JsonFields.of(Json.parseObject(line))));
             } catch (JacksonException | IllegalArgumentException | DateTimeException invalid) {
                 throw new LabException(
                         file + ":" + (records.size() + 1) + ": invalid record; correct or delete this line: "
@@ -62,7 +62,7 @@ record CellFiles(Path directory) {
         Files.createDirectories(directory);
         Files.writeString(
                 file(cell),
-                JSON.std.asString(record.toJson(cell)) + "\n",
+                Json.toLine(record.toJson(cell)) + "\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND,
                 StandardOpenOption.SYNC);

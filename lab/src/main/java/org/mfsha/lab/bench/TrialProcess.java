@@ -20,8 +20,8 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.control.JsonFields;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Json;
 import org.mfsha.lab.system.NetworkNamespace;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Runs trials in a {@link TrialRunner} process. A thread that hangs in a FUSE mount cannot be interrupted, but its
@@ -67,7 +67,7 @@ final class TrialProcess {
             requests.flush();
             for (String line = replies.readLine(); line != null; line = replies.readLine()) {
                 if (line.startsWith("{")) {
-                    return Result.of(JsonFields.of(JSON.std.mapFrom(line)));
+                    return Result.of(JsonFields.of(Json.parseObject(line)));
                 }
                 System.out.println(line); // The JVM prints its warnings to standard output.
             }

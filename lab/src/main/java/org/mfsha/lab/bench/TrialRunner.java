@@ -26,9 +26,9 @@ import org.mfsha.lab.experiment.Demo;
 import org.mfsha.lab.experiment.Experiment;
 import org.mfsha.lab.experiment.Losses;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Json;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Measures the trials that {@link TrialProcess} requests. Reads one line {@code CELL TRIAL} for each, and answers with
@@ -74,7 +74,7 @@ public final class TrialRunner extends Experiment {
             } catch (IOException | TimeoutException failure) {
                 result = Result.failed(failure.toString());
             }
-            replies.println(JSON.std.asString(result.toJson()));
+            replies.println(Json.toLine(result.toJson()));
             replies.flush();
         }
     }
@@ -189,7 +189,7 @@ public final class TrialRunner extends Experiment {
                 .execute("--output=" + directory, "--synchronous=" + synchronous, option + "=" + faults);
         List<Map<String, Object>> records = new ArrayList<>();
         for (String line : Files.readAllLines(directory.resolve("takeovers.jsonl"))) {
-            records.add(JSON.std.mapFrom(line));
+            records.add(Json.parseObject(line));
         }
         records.removeIf(record -> record.get("record").equals("settings"));
         boolean finished = !records.isEmpty()
@@ -215,7 +215,7 @@ public final class TrialRunner extends Experiment {
                         "--only=" + faults,
                         "--minutes=" + minutes,
                         "--plain=" + plain);
-        JsonFields summary = JsonFields.of(JSON.std.mapFrom(Files.readString(directory.resolve("summary.json"))));
+        JsonFields summary = JsonFields.of(Json.parseObject(Files.readString(directory.resolve("summary.json"))));
         if (!summary.texts("broken").isEmpty()) {
             return Result.failed("the faults could not be completed: " + summary.texts("broken"));
         }

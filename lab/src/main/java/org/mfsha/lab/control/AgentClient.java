@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Json;
 import tools.jackson.core.JacksonException;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Sends operator requests to an agent through its control socket. Each request uses its own connection and has a
@@ -145,7 +145,7 @@ public record AgentClient(Path controlSocket) {
         Map<String, Object> request = new LinkedHashMap<>();
         request.put("operation", operation);
         request.putAll(new TreeMap<>(arguments));
-        String line = JSON.std.asString(request) + "\n";
+        String line = Json.toLine(request) + "\n";
         String reply;
         try {
             reply = Await.within(controlSocket.toString(), timeout, () -> exchange(line));
@@ -156,7 +156,7 @@ public record AgentClient(Path controlSocket) {
             throw new IOException(controlSocket + ": interrupted while waiting for the agent's reply", interrupted);
         }
         try {
-            Map<String, Object> fields = JSON.std.mapFrom(reply);
+            Map<String, Object> fields = Json.parseObject(reply);
             if (!Boolean.TRUE.equals(fields.get("ok"))) {
                 throw new IOException(operation + " refused: " + fields.getOrDefault("error", reply));
             }

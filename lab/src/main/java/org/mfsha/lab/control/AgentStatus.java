@@ -163,7 +163,7 @@ public record AgentStatus(
                 fields.object("position").number("version"),
                 fields.number("lagEntries"),
                 fields.objects("degradations").stream()
-                        .flatMap(degradation -> degradation.text("cause").stream())
+                        .flatMap(degradation -> degradation.text("id").stream())
                         .toList(),
                 fields.text("notReadyId").orElse(""));
     }

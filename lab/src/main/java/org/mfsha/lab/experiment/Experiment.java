@@ -17,9 +17,9 @@ import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.Json;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Base class for programs that create clusters, inject faults while a workload runs, and record the results; see the
@@ -164,8 +164,7 @@ public abstract class Experiment implements Callable<Integer> {
     public static void writeJson(Path file, Object json) throws IOException {
         Files.createDirectories(file.toAbsolutePath().getParent());
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(
-                temporary, JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(json) + "\n");
+        Files.writeString(temporary, Json.pretty(json) + "\n");
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

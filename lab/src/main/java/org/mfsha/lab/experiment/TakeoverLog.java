@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.mfsha.lab.load.ErrnoNames;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.lab.system.Json;
 
 /**
  * Writes the raw data of {@link Losses} and {@link WrongReads} as JSON Lines. Each record is appended when it is known,
@@ -50,7 +50,7 @@ final class TakeoverLog {
     void append(String type, Map<String, ?> fields) throws IOException {
         Map<String, Object> json = new LinkedHashMap<>(Map.of("record", type));
         json.putAll(fields);
-        Files.writeString(file, JSON.std.asString(json) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        Files.writeString(file, Json.toLine(json) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
     /** Counts error messages by the name of their errno; unrecognized ones are counted as {@code other}. */

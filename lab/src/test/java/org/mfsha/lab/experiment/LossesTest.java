@@ -15,7 +15,7 @@ import org.mfsha.lab.load.AppendCounts;
 import org.mfsha.lab.load.FileOperation;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.VerificationOutcome;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.lab.system.Json;
 
 /** Tests how the {@link Losses} experiment plans faults and evaluates their results. */
 class LossesTest {
@@ -98,7 +98,7 @@ class LossesTest {
 
         List<String> records = Files.readAllLines(file);
         assertThat(records).hasSize(2);
-        assertThat(JSON.std.mapFrom(records.getLast()))
+        assertThat(Json.parseObject(records.getLast()))
                 .containsEntry("kind", "switchover")
                 .containsEntry("lines_acknowledged", 70)
                 .containsEntry("lines_lost", 3)

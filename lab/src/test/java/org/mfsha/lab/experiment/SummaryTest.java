@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.LoadStats;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.lab.system.Json;
 
 class SummaryTest {
     private static RoundResult result(String... steps) {
@@ -35,7 +35,7 @@ class SummaryTest {
         Summary summary = new Summary(Map.of("seed", 42, "minutes", 0.5), List.of(bad), List.of());
         Experiment.writeJson(file, summary.toJson());
 
-        Map<String, Object> json = JSON.std.mapFrom(Files.readString(file));
+        Map<String, Object> json = Json.parseObject(Files.readString(file));
         assertThat(json)
                 .containsEntry("seed", 42)
                 .containsEntry("minutes", 0.5)

@@ -27,7 +27,7 @@ import org.mfsha.lab.load.VerificationOutcome;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.lab.system.Json;
 
 /**
  * Tests the report of lost changes: the leader's host fails with unreplicated changelog entries, and lists them when it
@@ -169,7 +169,7 @@ class LostChangesLabTest {
             throws IOException, InterruptedException {
         Commands.Result result = cluster.mfsha(host, "history", "--json", "--lost", Long.toString(epoch));
         assertThat(result).returns(0, Commands.Result::exit);
-        Map<String, Object> json = JSON.std.mapFrom(result.output());
+        Map<String, Object> json = Json.parseObject(result.output());
         List<Map<String, Object>> changes = ((List<?>) json.get("changes"))
                 .stream().map(change -> asMap(change)).toList();
         assertThat(json).containsEntry("count", changes.size());

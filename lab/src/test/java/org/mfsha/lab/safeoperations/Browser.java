@@ -18,8 +18,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Json;
 import org.mfsha.lab.system.NetworkNamespace;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Runs headless Chromium on a lab host. Commands are sent over HTTP (W3C WebDriver) to chromedriver, which runs outside
@@ -97,10 +97,10 @@ final class Browser implements AutoCloseable {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(TIMEOUT);
         HttpRequest.BodyPublisher body = content.isEmpty() && !method.equals("POST")
                 ? HttpRequest.BodyPublishers.noBody()
-                : HttpRequest.BodyPublishers.ofString(JSON.std.asString(content));
+                : HttpRequest.BodyPublishers.ofString(Json.toLine(content));
         HttpResponse<String> response = client.send(
                 request.method(method, body).build(), HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));
-        Object value = JSON.std.mapFrom(response.body()).get("value");
+        Object value = Json.parseObject(response.body()).get("value");
         if (response.statusCode() != 200) {
             throw new IOException(method + " " + url + ": " + value);
         }

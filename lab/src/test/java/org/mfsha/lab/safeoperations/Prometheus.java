@@ -17,7 +17,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.lab.system.Json;
 
 /**
  * Runs a Prometheus server on a lab host, with the configuration from the operations guide and the shipped alerting
@@ -70,7 +70,7 @@ final class Prometheus {
     List<String> query(String expression) throws IOException, InterruptedException {
         Commands.Result response = get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         if (response.exit() == 0
-                && JSON.std.mapFrom(response.output()).get("data") instanceof Map<?, ?> data
+                && Json.parseObject(response.output()).get("data") instanceof Map<?, ?> data
                 && data.get("result") instanceof List<?> result) {
             return result.stream()
                     .map(series -> String.valueOf(((Map<?, ?>) series).get("metric")))
@@ -104,7 +104,7 @@ final class Prometheus {
      */
     static List<String> expressions(Path dashboard) throws IOException {
         List<String> found = new ArrayList<>();
-        collect(JSON.std.anyFrom(Files.readString(dashboard)), found);
+        collect(Json.parseObject(Files.readString(dashboard)), found);
         return found.stream()
                 .map(expression -> expression.replace("$job", "mfsha").replace("$__rate_interval", "30s"))
                 .toList();

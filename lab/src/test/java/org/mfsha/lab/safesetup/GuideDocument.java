@@ -26,7 +26,7 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return quickStartWithWitness("docs/quick-start.md");
     }
 
-    /** Like {@link #quickStartWithWitness()}, for setup.md or the quick start of release 0.5.0. */
+    /** Like {@link #quickStartWithWitness()}, for setup.md or the quick start of the previous release. */
     static GuideDocument quickStartWithWitness(String name) {
         String text = String.join("\n", lines(name))
                 .replace(

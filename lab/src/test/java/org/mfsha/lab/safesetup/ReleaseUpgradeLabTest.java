@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -15,43 +16,29 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.lab.RequiresLab;
 import org.mfsha.lab.control.AgentStatus;
-import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.Workload;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
  * Creates a cluster with the package and the quick start of the previous release, and upgrades it under load with the
- * commands of the operations guide. The same commands then return the cluster to the previous release. While the
- * versions are mixed, each takes over from the other, both in a switchover and after a host loss.
+ * commands of the upgrade note. Agents of the two releases cannot form one cluster.
  */
 @Tag("long")
 @RequiresLab
 @Timeout(900)
 class ReleaseUpgradeLabTest {
-    private static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
-    private static final String CHAPTER = "Upgrade mfsha";
-
-    /**
-     * A mount gives up on a silent master after this time (mastercomm.c, 4.59.2). A longer stall means that a takeover
-     * has not reached the mount, or that a request has waited for one of MooseFS's longer timeouts.
-     */
-    private static final Duration MOUNT_TIMEOUT = Duration.ofSeconds(10);
+    private static final GuideDocument UPGRADE = GuideDocument.read("docs/how-to/upgrade-to-0.7.md");
+    private static final String CHAPTER = "Stop, install and start";
 
     /** Throttles the workload, because the test machine has few CPUs and throughput is not under test. */
     private static final Duration THINK_TIME = Duration.ofMillis(25);
 
     private static final int PROGRESS_OPERATIONS = 100;
 
-    private static final int CHUNKSERVERS = 2;
-    private static final int PLACEHOLDERS = 2;
-
     private Hosts hosts;
     private GuideRunner runner;
     private Workload workload;
-
-    /** The start of the operations that have not been checked yet. */
-    private long uncheckedSinceNanos;
 
     @BeforeEach
     void createClusterWithPreviousRelease(@TempDir Path directory) throws Exception {
@@ -70,7 +57,6 @@ class ReleaseUpgradeLabTest {
 
         Machine client = hosts.machine("w1");
         client.run("sh", "-c", "mkdir /mnt/other && mfsmount /mnt/other >/dev/null 2>&1");
-        uncheckedSinceNanos = System.nanoTime();
         workload = new Workload(client.file("/mnt/mfs"), client.file("/mnt/other"), "upgrade", 1, THINK_TIME);
     }
 
@@ -86,7 +72,7 @@ class ReleaseUpgradeLabTest {
     }
 
     @Test
-    void upgradesAndDowngradesNodeByNodeWithoutLossOrErrors() throws Exception {
+    void upgradesWithOneStopAndReturnsWithoutLoss() throws Exception {
         // Fails unless apt would accept the package as an upgrade.
         Commands.run(
                 "dpkg",
@@ -94,53 +80,64 @@ class ReleaseUpgradeLabTest {
                 version(PackageFile.previousRelease()),
                 "lt",
                 version(PackageFile.built(".deb")));
-        List<Step> steps = OPERATIONS.steps(CHAPTER);
-        Step command = steps.getFirst();
-        String previous = runningVersion("m1");
-        checkPlannedStep("the start", "m1", 1);
+        long start = System.nanoTime();
+        String previous = runningVersion("m2");
+        awaitProtectedCluster();
 
-        install("w1", command);
-        checkPlannedStep("the upgrade of the witness", "m1", 1);
-        install("m2", command);
-        checkPlannedStep("the upgrade of the standby", "m1", 1);
+        Commands.Result refusal = hosts.machine("m2").attempt("sh", "-c", "dpkg --install ./mfsha_*.deb");
+        assertThat(refusal.exit()).isNotZero();
+        assertThat(refusal.output()).contains("systemctl stop mfsha");
+        assertThat(hosts.machine("m2").run("mfsha", "--version")).startsWith("mfsha " + previous + ",");
 
-        crashAndReboot("m1", "m2");
-        check("the loss of the old leader's host", "m2", 2);
-        assertThat(runningVersion("m1")).isEqualTo(previous);
-
-        hosts.machine("m2").run("mfsha", "switchover");
-        checkPlannedStep("the switchover to the old version", "m1", 3);
-        install("m1", command);
-        checkPlannedStep("the upgrade of the leader", "m2", 4);
-        run(OPERATIONS, steps.subList(1, steps.size()));
-        checkPlannedStep("the guide's last steps", "m1", 5);
-        awaitListedChunkservers(CHUNKSERVERS + PLACEHOLDERS);
+        run(UPGRADE, UPGRADE.steps(CHAPTER));
+        awaitProtectedCluster();
+        for (String host : Hosts.NAMES) {
+            assertThat(runningVersion(host)).isNotEqualTo(previous);
+        }
+        hosts.machine("w1").run("mfsha", "switchover");
+        awaitProtectedCluster();
 
         hosts.replacePackageFile(PackageFile.previousRelease());
-        install("m2", command);
-        checkPlannedStep("the downgrade of the standby", "m1", 5);
-        crashAndReboot("m1", "m2");
-        check("the loss of the new leader's host", "m2", 6);
-        hosts.machine("m2").run("mfsha", "switchover");
-        checkPlannedStep("the switchover to the new version", "m1", 7);
-        install("m1", command);
-        checkPlannedStep("the downgrade of the leader", "m2", 8);
-        install("w1", command);
-        checkPlannedStep("the downgrade of the witness", "m2", 8);
-        awaitListedChunkservers(CHUNKSERVERS);
-        for (String host : Hosts.NAMES) {
-            assertThat(runningVersion(host)).isEqualTo(previous);
-        }
+        run(UPGRADE, UPGRADE.steps(CHAPTER));
+        awaitProtectedCluster();
+        assertThat(runningVersion("m2")).isEqualTo(previous);
 
-        assertThat(runner.alarms(CHAPTER)).isEmpty();
+        long end = System.nanoTime();
+        assertThat(workload.metadataStats(start, end)
+                        .merge(workload.dataStats(start, end))
+                        .errors())
+                .isEmpty();
         assertThat(hosts.machine("w1").run("cat", "/mnt/other/existing")).isEqualTo("existing");
     }
 
-    private void crashAndReboot(String leader, String standby) throws Exception {
-        hosts.crash(leader);
-        awaitLeader(standby);
+    @Test
+    void mixedClusterNamesTheCauseAndNeverHasTwoMasters() throws Exception {
+        awaitProtectedCluster();
+
+        upgradeAlone("m2");
+        awaitStatus("m2", "the problem", status -> status.hasProblem("release-incompatible", "m1"));
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
-        hosts.awaitReboot(leader);
+        assertThat(hosts.leader().map(AgentStatus::node)).contains("m1");
+        assertThat(hosts.machine("m1").run("journalctl", "--unit=mfsha")).contains("unsupported protocol version");
+
+        // The new agents now have the quorum, but m2 lacks the changes that m1 has made meanwhile.
+        upgradeAlone("w1");
+        awaitStatus("m2", "its refusal", status -> status.isNotReady("m2", "entries-missing"));
+        awaitStatus("m1", "the end of its lease", status -> status.leaseRemainingMillis() <= 0);
+        assertThat(hosts.machine("m2").attempt("mfsha", "force-new-cluster").output())
+                .contains("m1 last ran an incompatible release");
+        assertThat(hosts.machine("m2").run("ss", "--no-header", "--listening", "--tcp", "sport = :9421"))
+                .isEmpty();
+
+        upgradeAlone("m1");
+        awaitProtectedCluster();
+        awaitStatus("m2", "the end of the problem", status -> !status.hasProblem("release-incompatible"));
+    }
+
+    private void upgradeAlone(String host) throws Exception {
+        for (Step step : UPGRADE.steps(CHAPTER)) {
+            run(UPGRADE, List.of(new Step(step.line(), List.of(host), step.command(), step.expectedOutput())));
+        }
     }
 
     private void run(GuideDocument document, List<Step> steps) throws Exception {
@@ -148,15 +145,6 @@ class ReleaseUpgradeLabTest {
         for (Step step : steps) {
             assertThat(runner.run(document, step)).isEmpty();
         }
-    }
-
-    /** Runs the guide's command on one host, and asserts that its agent then runs the installed version. */
-    private void install(String host, Step step) throws Exception {
-        String previous = runningVersion(host);
-        run(OPERATIONS, List.of(new Step(step.line(), List.of(host), step.command(), step.expectedOutput())));
-        String running = runningVersion(host);
-        assertThat(running).as("the version of the agent on " + host).isNotEqualTo(previous);
-        assertThat(hosts.machine(host).run("mfsha", "--version")).startsWith("mfsha " + running + ",");
     }
 
     private static String version(Path debianPackage) throws Exception {
@@ -172,71 +160,21 @@ class ReleaseUpgradeLabTest {
                 """);
     }
 
-    /** Sends CLTOMA_CSERV_LIST, whose reply has 73 bytes for each entry with MooseFS 4 (csdb.c, csdb_servlist_data). */
-    private void awaitListedChunkservers(int count) throws Exception {
-        String script = """
-                exec 3<>/dev/tcp/mfsmaster/9421
-                printf '\\0\\0\\1\\364\\0\\0\\0\\0' >&3
-                head -c 8 <&3 | od -An -j 4 -t u4 --endian=big
-                """;
+    private void awaitStatus(String host, String subject, Predicate<AgentStatus> condition) throws Exception {
         Await.until(
-                count + " entries in the list of chunkservers",
+                subject + " in the status of " + host,
                 Hosts.TIMEOUT,
-                () -> hosts.machine("w1").run("bash", "-c", script).strip().equals(Integer.toString(73 * count)));
+                () -> hosts.machine(host).status().filter(condition).isPresent());
     }
 
-    private void awaitLeader(String leader) throws Exception {
+    /** Waits until the cluster is fully protected and the workload continues, and asserts that it has lost nothing. */
+    private void awaitProtectedCluster() throws Exception {
         Await.until(
-                leader + " to be the leader",
-                Hosts.TIMEOUT,
-                () -> hosts.leader()
-                        .map(AgentStatus::node)
-                        .filter(leader::equals)
-                        .isPresent());
-    }
-
-    /** Like {@link #check}, but also rejects the false errors of resent requests, which only a host loss may cause. */
-    private void checkPlannedStep(String step, String leader, long epoch) throws Exception {
-        assertThat(check(step, leader, epoch).repeated())
-                .as("false errors during " + step)
-                .isZero();
-    }
-
-    /**
-     * Waits until the cluster is fully protected again, and asserts that the applications have noticed nothing but a
-     * short stall since the previous check.
-     *
-     * @param epoch the expected epoch, which shows that there was no additional takeover
-     */
-    private LoadStats check(String step, String leader, long epoch) throws Exception {
-        Await.until(
-                "a synchronous hot standby and the end of the recovery after " + step,
+                "a synchronous hot standby and the end of the recovery",
                 Hosts.TIMEOUT,
                 () -> hosts.leader().filter(ReleaseUpgradeLabTest::isProtected).isPresent());
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
-        long now = System.nanoTime();
-        LoadStats stats =
-                workload.metadataStats(uncheckedSinceNanos, now).merge(workload.dataStats(uncheckedSinceNanos, now));
-        uncheckedSinceNanos = now;
-        System.out.printf(
-                "%s: %d operations, the slowest took %.0f ms%n", step, stats.acknowledged(), stats.slowestMillis());
-
-        assertThat(workload.verify()).as("operations lost during " + step).isEmpty();
-        assertThat(stats.errors()).as("errors during " + step).isEmpty();
-        assertThat(Duration.ofNanos(stats.slowestNanos()))
-                .as(stats.slowestOperation() + " during " + step)
-                .isLessThan(MOUNT_TIMEOUT);
-        assertThat(hosts.leader().orElseThrow())
-                .as("the leader after " + step)
-                .extracting(AgentStatus::node, AgentStatus::epoch)
-                .containsExactly(leader, epoch);
-        for (String host : Hosts.NAMES) {
-            // An agent only logs this, and the cluster may work without that kind of message for a long time.
-            assertThat(hosts.machine(host).run("journalctl", "--unit=mfsha").lines())
-                    .as("messages that " + host + " could not decode during " + step)
-                    .noneMatch(line -> line.contains("ignoring invalid message"));
-        }
-        return stats;
+        assertThat(workload.verify()).as("lost operations").isEmpty();
     }
 
     private static boolean isProtected(AgentStatus leader) {

@@ -104,11 +104,7 @@ public final class Firewall implements AutoCloseable {
      */
     public static Firewall open(List<Inet4Address> virtualIps, Ports ports) throws IOException {
         Firewall firewall = new Firewall(virtualIps, ports);
-        // A killed agent of release 0.5.0 leaves this second table behind.
-        String obsolete = FAMILY + "mfsha-proxy-" + virtualIps.getFirst().getHostAddress();
-        Nft.apply(deleteTableScript(obsolete)
-                + deleteTableScript(firewall.name)
-                + firewall.tableScript(EnumSet.noneOf(Rule.class)));
+        Nft.apply(deleteTableScript(firewall.name) + firewall.tableScript(EnumSet.noneOf(Rule.class)));
         return firewall;
     }
 

@@ -73,8 +73,8 @@ public final class FirewallProbe implements AutoCloseable {
     }
 
     /**
-     * Removes the route and all rules that lead to it, including those of an earlier agent. Release 0.5.0 had four. The
-     * chains are deleted with the {@link Firewall}'s table.
+     * Removes the route and all rules that lead to it, including those of an earlier agent. The chains
+     * are deleted with the {@link Firewall}'s table.
      */
     @Override
     public synchronized void close() throws IOException {

@@ -42,15 +42,13 @@ public final class PlaceholderPolicy {
      * @param chunks must have been read after the list, so that the counts cover every chunkserver in it
      * @param registrationEnded whether the wait for the real chunkservers after the takeover has ended
      * @param uniqueMode whether CHUNKS_UNIQUE_MODE is set in mfsmaster.cfg
-     * @param olderCandidate whether a candidate runs a release that would take the placeholders for lost chunkservers
      */
     public record Sample(
             MooseVersion master,
             ChunkserverList list,
             ChunkProgress chunks,
             boolean registrationEnded,
-            boolean uniqueMode,
-            boolean olderCandidate) {}
+            boolean uniqueMode) {}
 
     /** A way in which placeholders keep mfsmaster from its work. */
     public enum Interference {
@@ -122,7 +120,7 @@ public final class PlaceholderPolicy {
             return repaired && sample.chunks().missingChunks() == 0;
         }
         return isLarge(sample, server -> server.disks().hasRegular())
-                || (repaired && (sample.olderCandidate() || interference(sample).isPresent()))
+                || (repaired && interference(sample).isPresent())
                 || (hasUnreachableGoal(sample) && isHarmlessAbsence(sample));
     }
 

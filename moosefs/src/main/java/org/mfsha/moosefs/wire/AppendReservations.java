@@ -1,10 +1,6 @@
 package org.mfsha.moosefs.wire;
 
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.net.Inet4Address;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,8 +30,15 @@ public record AppendReservations(Set<Long> sessions, List<Reserved> files, Optio
     /** A mount's session and its IPv4 address. */
     public record Session(long id, Inet4Address address) {}
 
-    /** Copies the collections. */
+    /**
+     * Copies the collections.
+     *
+     * @throws IllegalArgumentException if there are files but no writer
+     */
     public AppendReservations {
+        if (!files.isEmpty() && writer.isEmpty()) {
+            throw new IllegalArgumentException("append reservations need a session through which they are restored");
+        }
         sessions = Set.copyOf(sessions);
         files = List.copyOf(files);
     }
@@ -45,51 +48,5 @@ public record AppendReservations(Set<Long> sessions, List<Reserved> files, Optio
         Set<Long> remaining = new HashSet<>(sessions);
         remaining.removeAll(excluded);
         return new AppendReservations(remaining, files, writer);
-    }
-
-    /** Serializes the reservations for {@link #readFrom}. */
-    public void writeTo(DataOutputStream out) throws IOException {
-        out.writeInt(sessions.size());
-        for (long session : sessions) {
-            out.writeLong(session);
-        }
-        out.writeInt(files.size());
-        for (Reserved file : files) {
-            out.writeLong(file.inode);
-            out.writeLong(file.length);
-            out.writeLong(file.end);
-        }
-        if (!files.isEmpty()) {
-            out.writeLong(writer.orElseThrow().id);
-            out.write(writer.orElseThrow().address.getAddress());
-        }
-    }
-
-    /**
-     * Deserializes the output of {@link #writeTo}.
-     *
-     * @throws IOException also if the input is truncated or has too many elements
-     */
-    public static AppendReservations readFrom(DataInputStream in) throws IOException {
-        Set<Long> sessions = new HashSet<>();
-        for (int remaining = readCount(in); remaining > 0; remaining--) {
-            sessions.add(in.readLong());
-        }
-        List<Reserved> files = new ArrayList<>();
-        for (int remaining = readCount(in); remaining > 0; remaining--) {
-            files.add(new Reserved(in.readLong(), in.readLong(), in.readLong()));
-        }
-        Optional<Session> writer = files.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Session(in.readLong(), Inet4Address.ofLiteral(Ipv4.dotted(in.readInt()))));
-        return new AppendReservations(sessions, files, writer);
-    }
-
-    private static int readCount(DataInputStream in) throws IOException {
-        int count = in.readInt();
-        if (count < 0 || count > MAX_FILES) {
-            throw new ProtocolException("the append reservations have an invalid element count of " + count);
-        }
-        return count;
     }
 }

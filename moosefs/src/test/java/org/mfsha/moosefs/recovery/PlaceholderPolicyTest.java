@@ -31,7 +31,6 @@ final class PlaceholderPolicyTest {
     private boolean registered = true;
     private boolean registering;
     private boolean disconnecting;
-    private boolean olderCandidate;
     private boolean labels;
     private boolean uniqueMode;
     private int placeholders;
@@ -58,8 +57,7 @@ final class PlaceholderPolicyTest {
         var list = new ChunkserverList(servers, Collections.nCopies(placeholders, placeholder), labels);
         var chunks = new ChunkProgress(
                 0, 0, 0, missing, registering, disconnecting, missing > 0 ? goal : 0, goal, fewestCopies, 0, 0);
-        var decision = policy.decide(
-                new PlaceholderPolicy.Sample(master, list, chunks, registered, uniqueMode, olderCandidate));
+        var decision = policy.decide(new PlaceholderPolicy.Sample(master, list, chunks, registered, uniqueMode));
         placeholders = decision.count();
         interference = decision.interference();
         return placeholders;
@@ -240,13 +238,5 @@ final class PlaceholderPolicyTest {
 
         assertThat(decide("+ + -")).isEqualTo(2);
         assertThat(interference).isEmpty();
-    }
-
-    @Test
-    void olderCandidateInheritsPlaceholdersOnlyIfDataIsAtRisk() {
-        olderCandidate = true;
-
-        assertThat(decide("+ +")).isZero();
-        assertThat(decide("+ -")).isEqualTo(2);
     }
 }

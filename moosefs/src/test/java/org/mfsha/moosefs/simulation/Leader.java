@@ -208,7 +208,7 @@ final class Leader {
     private void updatePlaceholders() {
         master.chunks.placeholders = placeholders
                 .decide(new PlaceholderPolicy.Sample(
-                        version(), chunkservers(), master.chunks.progress(), progress.finished(), false, false))
+                        version(), chunkservers(), master.chunks.progress(), progress.finished(), false))
                 .count();
     }
 

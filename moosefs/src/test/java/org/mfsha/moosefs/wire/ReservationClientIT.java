@@ -3,10 +3,6 @@ package org.mfsha.moosefs.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.Socket;
@@ -50,10 +46,7 @@ final class ReservationClientIT implements ReservationClient.Access {
         master.stop();
         master.start();
 
-        var bytes = new ByteArrayOutputStream();
-        before.writeTo(new DataOutputStream(bytes));
-        client().restore(AppendReservations.readFrom(
-                new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))));
+        client().restore(before);
 
         assertThat(client().read()).isEqualTo(before);
         assertThatThrownBy(() -> client().restore(before)).hasMessageContaining("no longer ends at offset 0");

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.mfsha.agent.cluster.status.ProgramVersion;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.TakeoverNotes;
 import org.mfsha.agent.cluster.status.TakeoverRecord;
 
@@ -28,7 +27,7 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
      */
     Map<String, Object> toMap(Snapshot snapshot, long after) {
         Map<String, Object> map = new LinkedHashMap<>();
-        map.put("status", RecordJson.toMap(snapshot.status()));
+        map.put("status", snapshot.status());
         map.put("leaseDurationMillis", leaseDurationMillis);
         map.put("current", toMap(StatusHistory.DataPoint.of(snapshot)));
         map.put(
@@ -38,7 +37,7 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
                 .filter(takeover -> !takeover.leader().isEmpty())
                 .toList();
         List<TakeoverRecord> recent = takeovers.subList(Math.max(0, takeovers.size() - MAX_NOTES), takeovers.size());
-        map.put("takeoverNotes", RecordJson.toJsonValue(TakeoverNotes.of(recent)));
+        map.put("takeoverNotes", TakeoverNotes.of(recent));
         map.put("version", ProgramVersion.get());
         map.put("agents", agents);
         return map;

@@ -2,7 +2,7 @@ package org.mfsha.agent.admin.http;
 
 import java.util.HashMap;
 import java.util.Map;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.agent.cluster.status.RecordJson;
 
 /**
  * An HTTP response.
@@ -32,7 +32,7 @@ record Response(int status, String contentType, String body, Map<String, String>
 
     /** Returns a JSON response. The value may consist of maps, lists, strings, numbers and booleans. */
     static Response json(Object value) {
-        return new Response(OK, "application/json", JSON.std.asString(value) + "\n", Map.of());
+        return new Response(OK, "application/json", RecordJson.toLine(value) + "\n", Map.of());
     }
 
     /** Returns a copy with an additional header. */

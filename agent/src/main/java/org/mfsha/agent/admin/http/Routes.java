@@ -92,7 +92,7 @@ final class Routes {
     private Response content(Request request) {
         return switch (request.path()) {
             case "/" -> page.toResponse();
-            case "/status" -> withSnapshot(snapshot -> Response.json(RecordJson.toMap(snapshot.status())));
+            case "/status" -> withSnapshot(snapshot -> Response.json(snapshot.status()));
             case "/history" ->
                 withSnapshot(snapshot -> Response.json(
                         snapshot.takeovers().stream().map(RecordJson::toMap).toList()));

@@ -14,7 +14,7 @@ import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerFilter;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.VoterTable;
-import org.mfsha.agent.cluster.codec.MemberSetCodec;
+import org.mfsha.agent.cluster.codec.PeerCodec;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
@@ -272,7 +272,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
             List<Node> nodes, String name, String change, boolean dryRun, Consumer<String> progress)
             throws OperationException {
         MemberSet memberSet = toMemberSet(nodes);
-        if (MemberSetCodec.size(memberSet) > MemberSetCodec.MAX_BYTES) {
+        if (!PeerCodec.fitsIntoDatagram(memberSet)) {
             throw new OperationException("the node names and addresses exceed the size limit of messages "
                     + "between agents: use a shorter name or fewer addresses");
         }

@@ -124,6 +124,12 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     }
 
     private void submit(Optional<Position> confirmed) throws OperationException {
+        Optional<String> danger = cluster.peers()
+                .incompatibleAgents()
+                .dangerWithoutQuorum(cluster.members().cluster());
+        if (danger.isPresent()) {
+            throw new OperationException(ERROR_PREFIX + danger.get());
+        }
         Map<NodeId, ReplicaStatus> reachable = new HashMap<>();
         List<Node> peers = cluster.members().cluster().peers();
         for (Node node : peers) {

@@ -1,22 +1,21 @@
 package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.requests.Replies;
+import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requester;
+import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.cluster.requests.Requests.ControlLine;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.rpc.OperationType;
 import org.mfsha.agent.cluster.rpc.Wire;
 import org.mfsha.agent.cluster.transport.RemoteException;
-import org.mfsha.agent.replication.stream.LogFetchClient;
+import org.mfsha.agent.cluster.transport.StreamLimits;
 import org.mfsha.agent.workers.Failures;
-import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 
 /**
@@ -24,28 +23,22 @@ import org.mfsha.core.NodeId;
  * requests. Other nodes can request only the operations that were added to this router. Thread-safe.
  */
 public final class OperationRouter {
-    /** The name of the stream request whose body is an RPC request. */
-    static final String REQUEST = "operation";
-
     private static final Logger LOG = System.getLogger(OperationRouter.class.getName());
 
-    /** The keep-alive interval; shorter than the idle timeout of a stream between agents. */
-    private static final long KEEP_ALIVE_SECONDS = 1;
-
     private final NodeId self;
-    private final LogFetchClient.RequestSender streams;
+    private final Requester requester;
     private final OperationTable local;
     private final OperationTable forwarded = new OperationTable();
 
     /**
      * Creates a router without operations.
      *
-     * @param streams sends requests to other nodes
+     * @param requester sends requests to other nodes
      * @param local the operations of the control socket, to which the routed operations are added
      */
-    public OperationRouter(NodeId self, LogFetchClient.RequestSender streams, OperationTable local) {
+    public OperationRouter(NodeId self, Requester requester, OperationTable local) {
         this.self = self;
-        this.streams = streams;
+        this.requester = requester;
         this.local = local;
     }
 
@@ -70,8 +63,9 @@ public final class OperationRouter {
         if (node.equals(self)) {
             return operation.run(request, caller);
         }
-        try (InputStream reply = streams.request(node, REQUEST, Wire.request(type, request, caller))) {
-            return Wire.readReply(type, reply, caller);
+        var line = new ControlLine(Wire.request(type, request, caller));
+        try (Replies<ControlLine> replies = requester.open(node, Requests.OPERATION, line)) {
+            return Wire.readReply(type, () -> replies.next().json(), caller);
         } catch (OperationException | RemoteException e) {
             throw new OperationException(node + " reported: " + e.getMessage());
         } catch (IOException e) {
@@ -80,59 +74,21 @@ public final class OperationRouter {
     }
 
     /**
-     * Executes an operation that another node has forwarded. If the operation fails, the reply states the reason.
-     *
-     * @throws IOException if the stream request is not an operation, or the stream fails
+     * Executes an operation that another node has forwarded. If the operation fails, the reply states the reason. The
+     * operation continues if that node has gone.
      */
-    public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        if (!request.equals(REQUEST)) {
-            throw new IOException("unknown request '" + request + "': run the same version of mfsha on every node");
-        }
-        String line = new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        var interim = new InterimOutput(response);
-        Workers.startVirtual("operation-keep-alive", interim::sendKeepAlives);
-        byte[] reply;
-        try {
-            reply = forwarded.execute(line, interim::send);
-        } finally {
-            interim.finish();
-        }
-        response.write(reply);
+    public void executeForwarded(ControlLine request, ReplyWriter<ControlLine> replies)
+            throws IOException, InterruptedException {
+        replies.sendWhenDone(
+                () -> new ControlLine(forwarded.execute(request.json(), line -> sendProgress(line, replies))),
+                StreamLimits.DEFAULT.requestTimeout());
     }
 
-    /** Writes the progress lines and keep-alives that precede a reply. Thread-safe. */
-    private static final class InterimOutput {
-        private final OutputStream response;
-        private final CountDownLatch finished = new CountDownLatch(1);
-
-        InterimOutput(OutputStream response) {
-            this.response = response;
-        }
-
-        void sendKeepAlives() {
-            try {
-                while (!finished.await(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)) {
-                    send(new byte[] {' '});
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
-
-        synchronized void send(byte[] bytes) {
-            try {
-                if (finished.getCount() > 0) {
-                    response.write(bytes);
-                    response.flush();
-                }
-            } catch (IOException e) {
-                LOG.log(Level.DEBUG, () -> "could not send progress to the node that forwarded the operation: " + e);
-            }
-        }
-
-        /** Waits for a write in progress. This object does not use the stream afterwards. */
-        synchronized void finish() {
-            finished.countDown();
+    private static void sendProgress(String line, ReplyWriter<ControlLine> replies) {
+        try {
+            replies.send(new ControlLine(line));
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> "could not send progress to the node that forwarded the operation: " + e);
         }
     }
 }

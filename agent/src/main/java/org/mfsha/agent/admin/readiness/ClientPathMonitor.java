@@ -1,8 +1,6 @@
 package org.mfsha.agent.admin.readiness;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
@@ -18,6 +16,9 @@ import org.mfsha.agent.admin.readiness.PathFindings.Subject;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.requests.Replies;
+import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
@@ -161,17 +162,16 @@ public final class ClientPathMonitor {
         if (address.isEmpty()) {
             return true;
         }
-        try (InputStream ready =
-                cluster.network().request(new NodeId(standby.name()), ClientPathProbe.REQUEST, new byte[0])) {
-            if (ready.read() >= 0) {
-                Optional<Problem> failure = ClientPathProbe.probe(
-                        virtualIp.clientEndpoint().getAddress(),
-                        addressOf(config().cluster().self()),
-                        address.get(),
-                        probedPorts());
-                record(subject, failure, PROBE_INTERVAL);
-                return failure.isEmpty();
-            }
+        try (Replies<Requests.Empty> ready =
+                cluster.network().open(new NodeId(standby.name()), Requests.PROBE_CLIENT_PATH, Requests.EMPTY)) {
+            ready.next();
+            Optional<Problem> failure = ClientPathProbe.probe(
+                    virtualIp.clientEndpoint().getAddress(),
+                    addressOf(config().cluster().self()),
+                    address.get(),
+                    probedPorts());
+            record(subject, failure, PROBE_INTERVAL);
+            return failure.isEmpty();
         } catch (IOException e) {
             // An unreachable agent and a port that is in use are reported by other checks.
             LOG.log(Level.DEBUG, "could not probe the client ports of {0}: {1}", standby.name(), e.getMessage());
@@ -207,8 +207,8 @@ public final class ClientPathMonitor {
         return List.of(virtualIp.ports().clients(), virtualIp.ports().chunkservers());
     }
 
-    /** Handles the leader's {@link ClientPathProbe#REQUEST}. */
-    public void respondToProbe(OutputStream response) throws IOException {
+    /** Handles the leader's {@link Requests#PROBE_CLIENT_PATH}. */
+    public void respondToProbe(ReplyWriter<Requests.Empty> replies) throws IOException {
         ClusterConfig nodes = config().cluster();
         Inet4Address address = addressOf(nodes.self())
                 .orElseThrow(() -> new IOException(self + " has no address in the client network"));
@@ -220,7 +220,7 @@ public final class ClientPathMonitor {
                     probedPorts(),
                     source -> nodes.hasNodeAt(source)
                             || source.equals(virtualIp.clientEndpoint().getAddress()),
-                    response);
+                    replies);
         } catch (SocketException | SocketTimeoutException | ClosedChannelException e) {
             // The leader reports a lasting failure. A short one is normal around a takeover.
             LOG.log(Level.DEBUG, "the probe of the client ports did not complete: {0}", e.getMessage());

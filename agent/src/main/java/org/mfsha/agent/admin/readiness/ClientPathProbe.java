@@ -3,7 +3,6 @@ package org.mfsha.agent.admin.readiness;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
@@ -16,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
@@ -32,9 +33,6 @@ import org.mfsha.linux.net.FirewallProbe;
  * addresses are not tested.
  */
 public final class ClientPathProbe {
-    /** The name of the leader's request. */
-    public static final String REQUEST = "probe-client-path";
-
     private static final Logger LOG = System.getLogger(ClientPathProbe.class.getName());
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -47,8 +45,7 @@ public final class ClientPathProbe {
     private ClientPathProbe() {}
 
     /**
-     * Runs the standby's side of the probe: listens, sends one byte to signal readiness, and echoes one connection on
-     * each port.
+     * Runs the standby's side of the probe: listens, replies to the leader, and echoes one connection on each port.
      *
      * @throws IOException if a port is in use, or the leader does not connect
      */
@@ -57,15 +54,14 @@ public final class ClientPathProbe {
             InetAddress address,
             List<Integer> ports,
             Predicate<InetAddress> isNode,
-            OutputStream ready)
+            ReplyWriter<Requests.Empty> ready)
             throws IOException {
         List<ServerSocket> listeners = new ArrayList<>();
         try {
             for (int port : ports) {
                 listeners.add(virtualIp.listenForTest(new InetSocketAddress(address, port)));
             }
-            ready.write(0);
-            ready.flush();
+            ready.send(Requests.EMPTY);
             for (ServerSocket listener : listeners) {
                 try (Socket socket = accept(listener, isNode)) {
                     socket.setSoTimeout((int) TIMEOUT.toMillis());

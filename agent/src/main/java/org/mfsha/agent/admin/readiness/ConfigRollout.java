@@ -54,8 +54,7 @@ record ConfigRollout(ClusterConfig nodes, List<Node> recipients, SharedConfig pr
             throws IOException {
         for (Node peer : nodes.peers()) {
             if (reachable.contains(peer.name()) && !reporting.contains(peer.name())) {
-                throw new IOException("nothing was changed: " + peer.name()
-                        + " is still starting or runs an older version of mfsha; try again, or upgrade it");
+                throw new IOException("nothing was changed: " + peer.name() + " is still starting; try again");
             }
         }
         List<Node> recipients = nodes.nodes().stream()

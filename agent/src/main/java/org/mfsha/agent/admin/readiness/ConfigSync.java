@@ -1,12 +1,9 @@
 package org.mfsha.agent.admin.readiness;
 
-import static org.mfsha.agent.admin.readiness.ConfigRequests.FETCH;
 import static org.mfsha.agent.admin.readiness.ConfigRequests.TIMEOUT;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -17,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +26,8 @@ import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ChunkserverAddresses;
 import org.mfsha.agent.config.ClusterConfig;
@@ -58,12 +56,6 @@ import org.mfsha.moosefs.wire.MasterProbe;
  */
 public final class ConfigSync {
     private static final Logger LOG = System.getLogger(ConfigSync.class.getName());
-    private static final String VALIDATE = "validate-config";
-    private static final String INSTALL = "install-config";
-
-    /** The names of the requests that {@link #handle} accepts. */
-    public static final Set<String> REQUESTS = Set.of(VALIDATE, INSTALL, FETCH);
-
     private static final int MAX_SHOWN_CHANGES = 100;
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
@@ -295,18 +287,12 @@ public final class ConfigSync {
         if (node.equals(cluster.members().cluster().self())) {
             return validateLocally(update);
         }
-        return node.kind().hasReplica()
-                ? ConfigRequests.send(
-                        cluster,
-                        node.name(),
-                        VALIDATE,
-                        Stream.concat(Stream.of(accountIds(update)), update.encode().stream())
-                                .toList())
-                : ConfigRequests.send(
-                        cluster,
-                        node.name(),
-                        SettingsSync.VALIDATE,
-                        List.of(update.settings().encode()));
+        var id = new NodeId(node.name());
+        Requests.Configuration message = update.toMessage();
+        Requests.Changes changes = node.kind().hasReplica()
+                ? cluster.network().call(id, Requests.VALIDATE_CONFIG, message)
+                : cluster.network().call(id, Requests.VALIDATE_SETTINGS, message.settings());
+        return changes.lines();
     }
 
     private static String accountIds(Update update) {
@@ -339,39 +325,38 @@ public final class ConfigSync {
 
     private void push(Node node, Update update) {
         try {
-            ConfigRequests.send(cluster, node.name(), INSTALL, update.encode());
+            cluster.network().call(new NodeId(node.name()), Requests.INSTALL_CONFIG, update.toMessage());
         } catch (IOException e) {
             // The node fetches the configuration on its own, and the final report shows whether it has.
             LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", update.config(), node.name(), Failures.message(e));
         }
     }
 
-    /** Handles one of the {@link #REQUESTS} from another candidate. */
-    public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        List<String> lines = ConfigRequests.lines(body);
-        Callable<List<String>> work = () -> switch (request) {
-            case VALIDATE -> {
-                Update sent = Update.decode(lines.stream().skip(1).toList());
-                ExportAccounts fallback = sent.accounts().withFallback(store.accounts());
-                var update = new Update(sent.settings(), sent.config(), currentAccounts(sent.config(), fallback));
-                List<String> changes = validateLocally(update);
-                String local = accountIds(update);
-                if (!local.equals(lines.getFirst())) {
-                    throw new IOException("the accounts in mfsexports.cfg have other IDs on this node: " + local
-                            + " instead of " + lines.getFirst() + ". Make the IDs equal, or use numeric UID:GID pairs");
-                }
-                yield changes;
-            }
-            case INSTALL -> {
-                install(Update.decode(lines));
-                yield List.of();
-            }
-            default -> {
-                SharedConfig config = store.current(); // Read first, so that the settings are at least as new.
-                yield new Update(settings.current(), config, store.accounts()).encode();
-            }
-        };
-        ConfigRequests.respond(work, response);
+    /** Adds the handlers of the other nodes' requests to fetch, validate and install a configuration. */
+    public void addHandlers(RequestHandlers handlers) {
+        handlers.addSlow(Requests.FETCH_CONFIG, TIMEOUT, _ -> {
+            SharedConfig config = store.current(); // Read first, so that the settings are at least as new.
+            return new Update(settings.current(), config, store.accounts()).toMessage();
+        });
+        handlers.addSlow(
+                Requests.VALIDATE_CONFIG,
+                TIMEOUT,
+                message -> new Requests.Changes(validateReceived(Update.of(message))));
+        handlers.addSlow(Requests.INSTALL_CONFIG, TIMEOUT, message -> {
+            install(Update.of(message));
+            return Requests.EMPTY;
+        });
+    }
+
+    private List<String> validateReceived(Update sent) throws IOException, InterruptedException {
+        ExportAccounts fallback = sent.accounts().withFallback(store.accounts());
+        var update = new Update(sent.settings(), sent.config(), currentAccounts(sent.config(), fallback));
+        List<String> changes = validateLocally(update);
+        if (!accountIds(update).equals(accountIds(sent))) {
+            throw new IOException("the accounts in mfsexports.cfg have other IDs on this node: " + accountIds(update)
+                    + " instead of " + accountIds(sent) + ". Make the IDs equal, or use numeric UID:GID pairs");
+        }
+        return changes;
     }
 
     private synchronized void install(Update update) throws IOException, InterruptedException {

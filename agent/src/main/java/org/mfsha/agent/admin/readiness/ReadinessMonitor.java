@@ -249,6 +249,10 @@ public final class ReadinessMonitor implements AutoCloseable {
         if (outdated.isPresent() && !cluster.health().isAdoptingConfig()) {
             Reason.CONFIG_OUTDATED.addTo(found, outdated);
         }
+        if (config().cluster().isExternal()) {
+            Reason.RELEASE_INCOMPATIBLE.addTo(
+                    found, cluster.peers().incompatibleAgents().dangerWithoutQuorum(config().cluster()));
+        }
         Reason.CLOCK_WRONG.addTo(found, cluster.unsafeClockReason());
         Reason.DEGRADED.addTo(found, deferToHealthyStandby());
         return found;

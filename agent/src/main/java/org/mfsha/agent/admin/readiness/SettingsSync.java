@@ -1,8 +1,6 @@
 package org.mfsha.agent.admin.readiness;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +11,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
@@ -30,7 +30,6 @@ import org.mfsha.moosefs.files.DurableFile;
  * operator or by a configuration management tool stays in effect. Thread-safe.
  */
 public final class SettingsSync {
-    static final String VALIDATE = "validate-settings";
     static final String KNOWN_VERSION_FILE = "moosefs-config-version";
     private static final String INSTALLED_VERSION_FILE = "settings-version";
 
@@ -124,13 +123,12 @@ public final class SettingsSync {
         }
     }
 
-    /** Handles the only request that a witness accepts, which is to validate settings. */
-    public void handle(String request, InputStream body, OutputStream response) throws IOException {
-        if (!request.equals(VALIDATE)) {
-            throw new IOException("this node is a witness, which only votes");
-        }
-        SharedSettings settings = SharedSettings.decode(String.join("", ConfigRequests.lines(body)));
-        ConfigRequests.respond(() -> validate(settings), response);
+    /** Adds the handler with which a witness validates settings. */
+    public void addHandler(RequestHandlers handlers) {
+        handlers.addSlow(
+                Requests.VALIDATE_SETTINGS,
+                ConfigRequests.TIMEOUT,
+                received -> new Requests.Changes(validate(SharedSettings.received(received.values()))));
     }
 
     /** Installs the settings of a newer version. The version is saved last, so an interrupted call is repeated. */

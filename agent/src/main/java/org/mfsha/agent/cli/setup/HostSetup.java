@@ -403,11 +403,6 @@ public final class HostSetup implements SetupHost {
             facts.put(Fact.OUTDATED_METADATA, installation.isMarked());
             facts.put(Fact.ADOPTION_PENDING, first && PendingAdoption.of(config).exists());
             facts.put(Fact.VIRTUAL_IP_AT_BOOT, hasVirtualIpAtBoot());
-            facts.put(
-                    Fact.OLD_DROP_IN,
-                    hasMasterUnit()
-                            && Files.exists(DROP_IN)
-                            && !Files.readString(DROP_IN).contains(PendingAdoption.NAME));
         }
         facts.values().removeIf(holds -> !holds);
         return facts.keySet();

@@ -27,9 +27,7 @@ final class SetupRules {
         HAS_METADATA,
         OUTDATED_METADATA,
         ADOPTION_PENDING,
-        VIRTUAL_IP_AT_BOOT,
-        /** The drop-in of moosefs-master.service does not know {@link PendingAdoption}. */
-        OLD_DROP_IN
+        VIRTUAL_IP_AT_BOOT
     }
 
     /** Returns the reasons why a host cannot be set up, each with its remedy. */
@@ -71,10 +69,6 @@ final class SetupRules {
         } else if (!runs && facts.contains(Fact.VIRTUAL_IP_AT_BOOT)) {
             found.add("the network configuration assigns the virtual IP at boot: remove it there"
                     + (first ? ", or start mfsmaster if it is to be adopted" : ""));
-        }
-        if (first && runs && facts.contains(Fact.OLD_DROP_IN)) {
-            found.add(HostSetup.DROP_IN + " is from an earlier release, and would keep mfsmaster from starting before"
-                    + " the adoption: replace it with the file of this release, and run `systemctl daemon-reload`");
         }
         return found;
     }

@@ -1,418 +1,174 @@
 package org.mfsha.agent.cluster.codec;
 
+import static org.mfsha.agent.cluster.status.RecordMapping.mappedAs;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HexFormat;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
-import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
-import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
-import org.mfsha.agent.cluster.codec.PeerMessage.ElectionMessage;
-import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerMessage.Heartbeat;
-import org.mfsha.agent.cluster.codec.PeerMessage.PauseUpdate;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.cluster.status.Role;
+import java.net.UnknownHostException;
+import java.util.Arrays;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+import org.mfsha.agent.cluster.status.RecordMapping;
 import org.mfsha.agent.cluster.transport.DatagramTransport;
-import org.mfsha.core.NodeId;
-import org.mfsha.core.election.PauseView;
-import org.mfsha.core.history.Position;
-import org.mfsha.moosefs.config.MasterPorts;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.core.MemberSet;
+import org.mfsha.moosefs.files.ChangelogEntry;
+import tools.jackson.core.JacksonException;
+import tools.jackson.dataformat.cbor.CBORMapper;
 
 /**
- * Serializes and deserializes the messages between agents. A datagram that cannot be parsed is rejected as a whole.
+ * Encodes and decodes all messages between agents: datagrams, requests and replies. The encoding is CBOR (RFC 8949),
+ * and follows from the records by the rules of {@link RecordMapping}. It has no names of components, because the
+ * longest election message would otherwise not fit into a datagram. Thread-safe.
  *
- * <p>Bytes after the last known field are ignored, so that a later release can append fields without changing
- * {@link #VERSION} and agents of both releases can work together during a rolling upgrade.
+ * <p>A datagram starts with the {@link #VERSION}, and a byte that is 1 if the rest is compressed (RFC 1950). Only a
+ * message that would be too long is compressed.
  */
 public final class PeerCodec {
-    /** The protocol version, which is the first byte of every message. */
-    public static final int VERSION = 1;
+    /** The protocol version. A new field or message does not change it. */
+    static final int VERSION = 2;
 
-    private static final int ELECTION = 1;
-    private static final int HEARTBEAT = 2;
-    private static final int CONNECTIONS = 3;
-    private static final int PAUSE = 4;
-    private static final int RECOVERY = 5;
-    private static final int HEALTH = 6;
-    private static final int NEWEST_KEY = 7;
-    private static final int SETTINGS = 8;
-    private static final int VOTER = 9;
-    private static final int DELETIONS = 10;
-    private static final List<Deletions.Kind> DELETION_KINDS =
-            List.of(Deletions.Kind.UPDATE, Deletions.Kind.CONFIRMATION, Deletions.Kind.QUERY, Deletions.Kind.PAGE);
-    private static final HexFormat MAC = HexFormat.ofDelimiter(":");
-    private static final int MAC_BYTES = 6;
-    private static final int IPV4_BYTES = 4;
+    /** The space for a compressed membership that remains in a datagram beside the rest of the longest promise. */
+    private static final int MAX_MEMBERSHIP_BYTES = 256;
+
+    private static final int HEADER_BYTES = 2;
+    private static final int PLAIN = 0;
+    private static final int COMPRESSED = 1;
+
+    /** Jackson's own mapping of addresses could resolve host names. */
+    private static final CBORMapper MAPPER = RecordMapping.configure(
+                    CBORMapper.builder(), RecordMapping.Layout.POSITIONAL)
+            .addModule(mappedAs(Inet4Address.class, byte[].class, Inet4Address::getAddress, PeerCodec::ipv4))
+            .addModule(mappedAs(InetSocketAddress.class, Endpoint.class, Endpoint::of, Endpoint::toAddress))
+            .addModule(mappedAs(ChangelogEntry.class, Entry.class, Entry::of, Entry::toEntry))
+            .build();
+
+    private record Endpoint(Inet4Address address, int port) {
+        static Endpoint of(InetSocketAddress endpoint) {
+            return new Endpoint(ipv4(endpoint.getAddress().getAddress()), endpoint.getPort());
+        }
+
+        InetSocketAddress toAddress() {
+            return new InetSocketAddress(address, port);
+        }
+    }
+
+    private record Entry(long version, String text) {
+        static Entry of(ChangelogEntry entry) {
+            return new Entry(entry.version(), entry.text());
+        }
+
+        ChangelogEntry toEntry() {
+            return new ChangelogEntry(version, text);
+        }
+    }
+
+    /** Reports a datagram from an agent that cannot form a cluster with this one. */
+    public static final class OtherVersionException extends IOException {
+        OtherVersionException(int version) {
+            super("the sender uses version " + version + " of the protocol between agents, and this agent version "
+                    + VERSION);
+        }
+    }
 
     private PeerCodec() {}
 
-    /** Encodes a message. */
-    public static byte[] encode(PeerMessage message) {
-        var bytes = new ByteArrayOutputStream(256);
-        try (var out = new DataOutputStream(bytes)) {
-            out.writeByte(VERSION);
-            switch (message) {
-                case HealthReport report -> {
-                    out.writeByte(HEALTH);
-                    writeHealth(out, report, withoutTexts(report.flags()), "");
-                }
-                case PeerMessage.LegacyHealth(var report, var problems, String termination) -> {
-                    out.writeByte(HEALTH);
-                    writeHealth(out, report, problems, termination);
-                }
-                case ElectionMessage(long settingsHash, long configVersion, var electionMessage) -> {
-                    out.writeByte(ELECTION);
-                    out.writeLong(settingsHash);
-                    out.writeLong(configVersion);
-                    MessageCodec.write(out, electionMessage);
-                }
-                case Heartbeat heartbeat -> writeHeartbeat(out, heartbeat, "", "");
-                case PeerMessage.LegacyHeartbeat(var heartbeat, String reason, String takeover) ->
-                    writeHeartbeat(out, heartbeat, reason, takeover);
-                case PauseUpdate(long settingsHash, PauseNotice notice) -> {
-                    out.writeByte(PAUSE);
-                    out.writeLong(settingsHash);
-                    writeNotice(out, notice);
-                }
-                case PeerMessage.LegacyRecovery(long epoch, RecoveryStatus status) -> {
-                    out.writeByte(RECOVERY);
-                    out.writeLong(epoch);
-                    LegacyCodec.writeRecovery(out, status);
-                }
-                case PeerMessage.NewestKey(String fingerprint) -> {
-                    out.writeByte(NEWEST_KEY);
-                    out.writeUTF(fingerprint);
-                }
-                case PeerMessage.LegacySettings(var values) -> {
-                    out.writeByte(SETTINGS);
-                    out.writeByte(values.size());
-                    for (var setting : new TreeMap<>(values).entrySet()) {
-                        out.writeUTF(setting.getKey());
-                        out.writeUTF(setting.getValue());
-                    }
-                }
-                case PeerMessage.VoterReport(boolean established, boolean lost, int level) -> {
-                    out.writeByte(VOTER);
-                    out.writeBoolean(established);
-                    out.writeBoolean(lost);
-                    if (level > 0) {
-                        out.writeByte(level);
-                    }
-                }
-                case Deletions(var kind, long serial, var running, var finished) -> {
-                    out.writeByte(DELETIONS);
-                    out.writeByte(DELETION_KINDS.indexOf(kind));
-                    out.writeLong(serial);
-                    writeDeletions(out, running);
-                    writeDeletions(out, finished);
-                }
-                case Connections connections -> {
-                    out.writeByte(CONNECTIONS);
-                    writeConnections(out, connections);
-                }
+    private static Inet4Address ipv4(byte[] bytes) {
+        try {
+            if (InetAddress.getByAddress(bytes) instanceof Inet4Address address) {
+                return address;
             }
-        } catch (IOException e) {
-            throw new IllegalStateException("could not encode a message in memory", e);
+            throw new IllegalArgumentException("expected an IPv4 address, but got an IPv6 address");
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException("expected an IPv4 address, but got " + bytes.length + " bytes", e);
         }
-        return bytes.toByteArray();
+    }
+
+    /** Encodes the body or the reply of a request. */
+    public static <M> byte[] encode(Class<M> type, M message) {
+        return MAPPER.writerFor(type).writeValueAsBytes(message);
     }
 
     /**
-     * Decodes a message.
+     * Decodes the body or the reply of a request.
      *
-     * @throws IOException if the message is malformed or has an unsupported protocol version
+     * @throws IOException if the message is malformed, or a record rejects its content
      */
-    public static PeerMessage decode(byte[] bytes) throws IOException {
-        try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IOException("unsupported protocol version " + version + ": this agent supports version "
-                        + VERSION + "; run the same version of mfsha on every node");
+    public static <M> M decode(Class<M> type, byte[] bytes) throws IOException {
+        try {
+            M message = MAPPER.readValue(bytes, type);
+            if (message == null) {
+                throw new IOException("invalid message: it is empty");
             }
-            int kind = in.readUnsignedByte();
-            return switch (kind) {
-                case ELECTION -> new ElectionMessage(in.readLong(), in.readLong(), MessageCodec.read(in));
-                case HEALTH -> readHealth(in);
-                case HEARTBEAT -> readHeartbeat(in);
-                case CONNECTIONS -> readConnections(in);
-                case NEWEST_KEY -> new PeerMessage.NewestKey(in.readUTF());
-                case SETTINGS -> readSettings(in);
-                case VOTER -> new PeerMessage.VoterReport(in.readBoolean(), in.readBoolean(), Math.max(0, in.read()));
-                case DELETIONS -> new Deletions(readKind(in), in.readLong(), readDeletions(in), readDeletions(in));
-                case PAUSE -> new PauseUpdate(in.readLong(), readNotice(in));
-                case RECOVERY -> new PeerMessage.LegacyRecovery(in.readLong(), LegacyCodec.readRecovery(in));
-                default -> throw new IOException("unknown message type " + kind);
-            };
-
-        } catch (IllegalArgumentException e) {
-            throw new IOException("invalid message content: " + e.getMessage(), e);
+            return message;
+        } catch (JacksonException e) {
+            throw new IOException("invalid message: " + RecordMapping.describe(e), e);
+        } catch (RuntimeException e) { // Jackson 3.2 throws other exceptions for some values of the wrong type.
+            throw new IOException("invalid message: the data is malformed", e);
         }
     }
 
-    private static PeerMessage readSettings(DataInputStream in) throws IOException {
-        Map<String, String> values = new TreeMap<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            values.put(in.readUTF(), in.readUTF());
+    /** Encodes the payload of a datagram. */
+    public static byte[] encode(PeerMessage message) {
+        byte[] plain = encode(PeerMessage.class, message);
+        boolean fits = HEADER_BYTES + plain.length <= DatagramTransport.MAX_PAYLOAD_BYTES;
+        var payload = new ByteArrayOutputStream(HEADER_BYTES + plain.length);
+        payload.write(VERSION);
+        payload.write(fits ? PLAIN : COMPRESSED);
+        payload.writeBytes(fits ? plain : compress(plain));
+        return payload.toByteArray();
+    }
+
+    /**
+     * Decodes the payload of a datagram.
+     *
+     * @throws OtherVersionException if the sender uses another version of the protocol
+     * @throws IOException if the message is malformed, or a record rejects its content
+     */
+    public static PeerMessage decode(byte[] payload) throws IOException {
+        if (payload.length < HEADER_BYTES) {
+            throw new IOException("invalid message: it has only " + payload.length + " bytes");
         }
-        return new PeerMessage.LegacySettings(values);
-    }
-
-    private static Deletions.Kind readKind(DataInputStream in) throws IOException {
-        int kind = in.readUnsignedByte();
-        if (kind >= DELETION_KINDS.size()) {
-            throw new IOException("unknown kind " + kind + " of a message about deletions");
+        if (payload[0] != VERSION) {
+            throw new OtherVersionException(Byte.toUnsignedInt(payload[0]));
         }
-        return DELETION_KINDS.get(kind);
+        byte[] content = Arrays.copyOfRange(payload, HEADER_BYTES, payload.length);
+        return decode(PeerMessage.class, payload[1] == COMPRESSED ? decompress(content) : content);
     }
 
-    private static void writeDeletions(DataOutputStream out, List<Deletion> deletions) throws IOException {
-        out.writeByte(deletions.size());
-        for (Deletion deletion : deletions) {
-            out.writeInt((int) (deletion.connection() >> Short.SIZE));
-            out.writeShort((int) deletion.connection());
-            out.writeLong(deletion.chunk());
-        }
+    /** Returns whether a membership is short enough for the election messages that contain it. */
+    public static boolean fitsIntoDatagram(MemberSet members) {
+        return compress(encode(MemberSet.class, members)).length <= MAX_MEMBERSHIP_BYTES;
     }
 
-    private static List<Deletion> readDeletions(DataInputStream in) throws IOException {
-        List<Deletion> deletions = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            long connection = Integer.toUnsignedLong(in.readInt()) << Short.SIZE | in.readUnsignedShort();
-            deletions.add(new Deletion(connection, in.readLong()));
-        }
-        return deletions;
-    }
-
-    private static void writePorts(DataOutputStream out, MasterPorts ports) throws IOException {
-        out.writeShort(ports.metaloggers());
-        out.writeShort(ports.chunkservers());
-        out.writeShort(ports.clients());
-    }
-
-    private static MasterPorts readPorts(DataInputStream in) throws IOException {
-        return new MasterPorts(in.readUnsignedShort(), in.readUnsignedShort(), in.readUnsignedShort());
-    }
-
-    /** The two texts are empty unless the receiver runs release 0.5.0. */
-    private static void writeHeartbeat(DataOutputStream out, Heartbeat heartbeat, String reason, String takeover)
-            throws IOException {
-        PeerStatus status = heartbeat.status();
-        out.writeByte(HEARTBEAT);
-        out.writeLong(heartbeat.settingsHash());
-        out.writeUTF(status.role().label());
-        out.writeLong(status.epoch());
-        out.writeLong(status.position().epoch());
-        out.writeLong(status.position().version());
-        out.writeLong(status.metadataId());
-        out.writeBoolean(status.blank());
-        out.writeBoolean(status.hot());
-        out.writeUTF(LegacyCodec.truncate(reason));
-        out.writeBoolean(status.holdsVirtualIp());
-        out.writeUTF(status.hardwareAddress());
-        out.writeUTF(status.masterVersion());
-        writePorts(out, status.masterPorts());
-        out.writeLong(status.wallMillis());
-        out.writeLong(status.leaseMillis());
-        // Omit a takeover record that is too long, because truncated JSON is useless.
-        out.writeUTF(LegacyCodec.fitsHeartbeat(takeover) ? takeover : "");
-        out.writeLong(status.unreplayed());
-        out.writeUTF(status.notReadyId());
-    }
-
-    private static List<Problem> withoutTexts(List<Flag> flags) {
-        return flags.stream()
-                .map(flag -> flag.id().problem(flag.node(), "", ""))
-                .toList();
-    }
-
-    /** All texts are empty unless the receiver runs release 0.5.0. */
-    private static void writeHealth(
-            DataOutputStream out, HealthReport report, List<Problem> problems, String termination) throws IOException {
-        out.writeLong(report.knownConfigVersion());
-        out.writeLong(report.configVersion());
-        out.writeLong(report.configDigest());
-        out.writeLong(report.accountsDigest());
-        out.writeByte(report.hardwareAddresses().size());
-        for (String address : report.hardwareAddresses()) {
-            out.write(MAC.parseHex(address));
-        }
-        out.writeByte(problems.size());
-        for (Problem problem : problems) {
-            out.writeUTF(problem.subject());
-            out.writeUTF(problem.id().name());
-            out.writeUTF(LegacyCodec.truncate(problem.text()));
-        }
-        int following = Short.BYTES + (report.finalPosition().isPresent() ? 1 + 2 * Long.BYTES : 0);
-        out.writeUTF(LegacyCodec.truncate(termination, DatagramTransport.MAX_PAYLOAD_BYTES - out.size() - following));
-        if (report.finalPosition().isPresent()) {
-            out.writeBoolean(true);
-            out.writeLong(report.finalPosition().get().epoch());
-            out.writeLong(report.finalPosition().get().version());
-        } else if (report.reportVersion() != 0) {
-            out.writeBoolean(false);
-        }
-        if (report.reportVersion() != 0) {
-            out.writeLong(report.reportVersion());
+    /** Builds the code for a type of message in advance. Its first use would otherwise take many milliseconds. */
+    public static void prepare(Class<?> type) {
+        MAPPER.readerFor(type);
+        MAPPER.writerFor(type);
+        if (type.isSealed()) {
+            Arrays.stream(type.getPermittedSubclasses()).forEach(PeerCodec::prepare);
         }
     }
 
-    private static PeerMessage readHealth(DataInputStream in) throws IOException {
-        long knownConfigVersion = in.readLong();
-        long configVersion = in.readLong();
-        long configDigest = in.readLong();
-        long accountsDigest = in.readLong();
-        List<String> addresses = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            byte[] address = new byte[MAC_BYTES];
-            in.readFully(address);
-            addresses.add(MAC.formatHex(address));
+    private static byte[] compress(byte[] plain) {
+        var compressed = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(compressed)) {
+            out.write(plain);
+        } catch (IOException e) {
+            throw new UncheckedIOException("could not compress a message in memory", e);
         }
-        List<Problem> problems = new ArrayList<>();
-        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
-            String node = in.readUTF();
-            String cause = in.readUTF();
-            String message = in.readUTF();
-            // Skip a cause that only another release knows: takeovers depend on the rest of the report.
-            for (ProblemId id : ProblemId.values()) {
-                if (id.name().equals(cause)) {
-                    problems.add(id.problem(node, message, ""));
-                }
-            }
+        return compressed.toByteArray();
+    }
+
+    /** The result is at most 1,032 times as long as the input (zlib, "Technical details"). */
+    private static byte[] decompress(byte[] compressed) throws IOException {
+        try (var in = new InflaterInputStream(new ByteArrayInputStream(compressed))) {
+            return in.readAllBytes();
         }
-        String termination = in.readUTF();
-        // The message of release 0.5.0 ends before or after this field.
-        Optional<Position> end =
-                in.read() > 0 ? Optional.of(new Position(in.readLong(), in.readLong())) : Optional.empty();
-        long version = in.available() >= Long.BYTES ? in.readLong() : 0;
-        var report = new HealthReport(
-                knownConfigVersion,
-                configVersion,
-                configDigest,
-                accountsDigest,
-                addresses,
-                Flag.of(problems),
-                end,
-                version);
-        return version == 0 ? new PeerMessage.LegacyHealth(report, problems, termination) : report;
-    }
-
-    private static void writeNotice(DataOutputStream out, PauseNotice notice) throws IOException {
-        out.writeByte(code(notice.phase()));
-        out.writeUTF(notice.leader().name());
-        out.writeLong(notice.remainingMillis());
-        out.writeUTF(notice.note());
-        out.writeBoolean(notice.renewed());
-        out.writeUTF(LegacyCodec.truncate(notice.problem()));
-    }
-
-    private static PauseNotice readNotice(DataInputStream in) throws IOException {
-        return new PauseNotice(
-                phase(in.readUnsignedByte()),
-                new NodeId(in.readUTF()),
-                in.readLong(),
-                in.readUTF(),
-                in.readBoolean(),
-                in.readUTF());
-    }
-
-    private static int code(PauseView.Phase phase) {
-        return switch (phase) {
-            case REQUESTING -> 1;
-            case PAUSED -> 2;
-            case ENDING -> 3;
-            case VOTER_PAUSED -> 4;
-        };
-    }
-
-    private static PauseView.Phase phase(int code) throws IOException {
-        return switch (code) {
-            case 1 -> PauseView.Phase.REQUESTING;
-            case 2 -> PauseView.Phase.PAUSED;
-            case 3 -> PauseView.Phase.ENDING;
-            case 4 -> PauseView.Phase.VOTER_PAUSED;
-            default -> throw new IOException("unknown pause phase " + code);
-        };
-    }
-
-    private static PeerMessage readHeartbeat(DataInputStream in) throws IOException {
-        long settingsHash = in.readLong();
-        Role role = Role.parse(in.readUTF());
-        long epoch = in.readLong();
-        var position = new Position(in.readLong(), in.readLong());
-        long metadataId = in.readLong();
-        boolean blank = in.readBoolean();
-        boolean hot = in.readBoolean();
-        String reason = in.readUTF();
-        boolean holdsVirtualIp = in.readBoolean();
-        String hardwareAddress = in.readUTF();
-        String masterVersion = in.readUTF();
-        MasterPorts ports = readPorts(in);
-        long wallMillis = in.readLong();
-        long leaseMillis = in.readLong();
-        String takeover = in.readUTF();
-        var status = new PeerStatus(
-                role,
-                epoch,
-                position,
-                metadataId,
-                blank,
-                hot,
-                holdsVirtualIp,
-                hardwareAddress,
-                masterVersion,
-                ports,
-                wallMillis,
-                leaseMillis,
-                in.readLong(),
-                in.readUTF());
-        var heartbeat = new Heartbeat(settingsHash, status);
-        return reason.isEmpty() && takeover.isEmpty()
-                ? heartbeat
-                : new PeerMessage.LegacyHeartbeat(heartbeat, reason, takeover);
-    }
-
-    private static void writeConnections(DataOutputStream out, Connections connections) throws IOException {
-        out.writeLong(connections.epoch());
-        out.writeLong(connections.serial());
-        out.writeShort(connections.part());
-        out.writeShort(connections.parts());
-        out.writeShort(connections.connections().size());
-        for (ClientConnection connection : connections.connections()) {
-            out.write(connection.client().getAddress().getAddress());
-            out.writeShort(connection.client().getPort());
-            out.writeShort(connection.port());
-        }
-        out.writeInt(Math.clamp(connections.stall().toMillis(), 0, Integer.MAX_VALUE));
-    }
-
-    private static Connections readConnections(DataInputStream in) throws IOException {
-        long epoch = in.readLong();
-        long serial = in.readLong();
-        int part = in.readUnsignedShort();
-        int parts = in.readUnsignedShort();
-        int count = in.readUnsignedShort();
-        List<ClientConnection> connections = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            var address = (Inet4Address) InetAddress.getByAddress(in.readNBytes(IPV4_BYTES));
-            connections.add(new ClientConnection(
-                    new InetSocketAddress(address, in.readUnsignedShort()), in.readUnsignedShort()));
-        }
-        long stallMillis = Integer.toUnsignedLong(in.readInt());
-        return new Connections(epoch, serial, part, parts, connections, Duration.ofMillis(stallMillis));
     }
 }

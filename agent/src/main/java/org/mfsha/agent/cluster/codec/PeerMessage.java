@@ -2,11 +2,9 @@ package org.mfsha.agent.cluster.codec;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Message;
@@ -33,7 +31,7 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * The results of a node's readiness checks, sent with each of its heartbeats.
+     * The results of a node's readiness checks, which are part of its heartbeats.
      *
      * @param knownConfigVersion the latest version of the MooseFS configuration whose existence the sender has
      *     persisted
@@ -45,7 +43,7 @@ public sealed interface PeerMessage {
      * @param flags the problems that affect a takeover
      * @param finalPosition the end of the sender's log when its agent last shut down as the leader; empty if it never
      *     did
-     * @param reportVersion changes with the sender's report, which the receiver then fetches; 0 if it publishes none
+     * @param reportVersion changes with the sender's report, which the receiver then fetches
      */
     record HealthReport(
             long knownConfigVersion,
@@ -55,8 +53,7 @@ public sealed interface PeerMessage {
             List<String> hardwareAddresses,
             List<Flag> flags,
             Optional<Position> finalPosition,
-            long reportVersion)
-            implements PeerMessage {
+            long reportVersion) {
         /** Limits the number of MAC addresses, so that the report fits into a datagram. */
         public static final int MAX_ADDRESSES = 16;
 
@@ -97,52 +94,25 @@ public sealed interface PeerMessage {
      * A node's status, sent every 500 ms and whenever it changes.
      *
      * @param settingsHash the sender's settings hash, as in {@link ElectionMessage}
+     * @param newestKey the fingerprint of the sender's newest cluster key
+     * @param health empty if the receiver is not a member
      */
-    record Heartbeat(long settingsHash, PeerStatus status) implements PeerMessage {}
+    record Heartbeat(long settingsHash, PeerStatus status, String newestKey, Optional<HealthReport> health)
+            implements PeerMessage {}
 
     /**
-     * The fingerprint of the sender's newest cluster key, sent with each of its heartbeats.
-     */
-    record NewestKey(String fingerprint) implements PeerMessage {}
-
-    /**
-     * A summary of the sender's voter state, sent at the interval of the heartbeats.
+     * A summary of the sender's voter state, sent at the interval of the heartbeats. A node that has lost this state
+     * sends nothing else.
      *
      * @param established whether the sender has ever accepted an epoch
      * @param lost whether the sender has no voter state although it is a voter of an existing cluster
-     * @param level identifies the features of the sender's release, from 0 to 255: 0 for release 0.1.0, 1 for releases
-     *     up to 0.5.0, and 2 since then
      */
-    record VoterReport(boolean established, boolean lost, int level) implements PeerMessage {
-        private static final int DELETIONS_LEVEL = 1;
-        private static final int PLACEHOLDERS_LEVEL = 2;
-        private static final int REPORTS_LEVEL = 2;
-
-        /** Creates a report of this release. */
-        public VoterReport(boolean established, boolean lost) {
-            this(established, lost, PLACEHOLDERS_LEVEL);
-        }
-
-        /** Returns whether the sender understands {@link Deletions}. */
-        public boolean recordsDeletions() {
-            return level >= DELETIONS_LEVEL;
-        }
-
-        /** Returns whether the sender fetches reports. If not, it needs the {@link Legacy} messages. */
-        public boolean fetchesReports() {
-            return level >= REPORTS_LEVEL;
-        }
-
-        /** Returns whether the sender distinguishes placeholder chunkservers from real ones. */
-        public boolean knowsPlaceholders() {
-            return level >= PLACEHOLDERS_LEVEL;
-        }
-    }
+    record VoterReport(boolean established, boolean lost) implements PeerMessage {}
 
     /** A message about the deletions that may be running on chunkservers; see {@code DeletionProtocol}. */
     record Deletions(Kind kind, long serial, List<Deletion> running, List<Deletion> finished) implements PeerMessage {
         /** The number of entries in both lists together that fits into a datagram. */
-        public static final int MAX_ENTRIES = 80;
+        public static final int MAX_ENTRIES = 56;
 
         /** The purpose of a message. */
         public enum Kind {
@@ -191,27 +161,15 @@ public sealed interface PeerMessage {
      * @param parts the total number of parts
      * @param connections the client endpoints and the mfsmaster ports they are connected to
      * @param stall how long the clients may already have been retrying their requests; zero while mfsmaster serves
-     *     them. Sent in whole milliseconds
+     *     them
      */
     record Connections(long epoch, long serial, int part, int parts, List<ClientConnection> connections, Duration stall)
             implements PeerMessage {
+        /** The number of connections that fits into a datagram. */
+        public static final int MAX_CONNECTIONS = 80;
+
         public Connections {
             connections = List.copyOf(connections);
         }
     }
-
-    /** A part of a report in the form of release 0.5.0; see {@link LegacyReports}. */
-    sealed interface Legacy extends PeerMessage {}
-
-    /** A heartbeat with the reason why the sender is not ready, and its takeover as JSON. One of them may be empty. */
-    record LegacyHeartbeat(Heartbeat heartbeat, String notReadyReason, String takeover) implements Legacy {}
-
-    /** A health report with problems instead of flags, and with the reason why mfsmaster has terminated, if it has. */
-    record LegacyHealth(HealthReport health, List<Problem> problems, String termination) implements Legacy {}
-
-    /** The cluster-wide settings in effect on the sender, by key. */
-    record LegacySettings(Map<String, String> values) implements Legacy {}
-
-    /** The state of the recovery after the sender's takeover of an epoch. */
-    record LegacyRecovery(long epoch, RecoveryStatus status) implements Legacy {}
 }

@@ -21,7 +21,7 @@ import org.mfsha.moosefs.config.MasterPorts;
  * @param wallMillis the node's wall-clock time, in milliseconds since 1970
  * @param leaseMillis the remaining lease time, if the node is the leader
  * @param unreplayed how many entries of the node's log its standby mfsmaster has yet to replay
- * @param notReadyId the ID of the main reason why the node is not hot, which an older agent may not know
+ * @param notReadyId the ID of the main reason why the node is not hot; a text, because a later release may add reasons
  */
 public record PeerStatus(
         Role role,

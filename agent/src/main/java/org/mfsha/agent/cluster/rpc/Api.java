@@ -189,14 +189,9 @@ public final class Api {
      *
      * @param user the operator's user name
      * @param reason the reason that is shown to other operators; may be empty
-     * @param dissolution whether the request is to dissolve the cluster instead, or to cancel that; empty if release
-     *     0.5.0 has sent or forwarded it
+     * @param isDissolution whether the request is to dissolve the cluster instead, or to cancel that
      */
-    public record SetMaintenance(
-            String node, boolean enabled, String user, String reason, Optional<Boolean> dissolution) {
-        /** The reason with which release 0.5.0 marks and recognizes a dissolution. */
-        private static final String LEGACY_MARKER = "mfsha leave: do NOT end this while a plain mfsmaster serves";
-
+    public record SetMaintenance(String node, boolean enabled, String user, String reason, boolean isDissolution) {
         /**
          * The reply of an agent that has recorded the dissolution.
          */
@@ -204,17 +199,12 @@ public final class Api {
 
         /** Creates a request that concerns only the maintenance mode, regardless of its reason. */
         public SetMaintenance(String node, boolean enabled, String user, String reason) {
-            this(node, enabled, user, reason, Optional.of(false));
+            this(node, enabled, user, reason, false);
         }
 
         /** Returns the request of {@code mfsha leave} to dissolve the cluster, or to cancel that. */
         public static SetMaintenance ofDissolution(String node, boolean dissolved, String user) {
-            return new SetMaintenance(node, dissolved, user, LEGACY_MARKER, Optional.of(true));
-        }
-
-        /** Returns whether this request concerns the dissolution of the cluster. */
-        public boolean isDissolution() {
-            return dissolution.orElse(reason.equals(LEGACY_MARKER));
+            return new SetMaintenance(node, dissolved, user, "", true);
         }
     }
 

@@ -5,6 +5,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,12 +42,12 @@ public final class ControlClient {
      */
     public <Q extends Record, R> R request(OperationType<Q, R> type, Q request, Caller caller) throws ControlException {
         // Encoded first: in a new JVM on a busy host, this can take longer than the agent waits for the request.
-        byte[] line = Wire.request(type, request, caller);
+        byte[] line = Wire.request(type, request, caller).getBytes(StandardCharsets.UTF_8);
         try (SocketChannel channel = connect()) {
             Thread timeoutThread = Workers.startVirtual("control-timeout", () -> closeAfterTimeout(channel));
             try {
                 Channels.newOutputStream(channel).write(line);
-                return Wire.readReply(type, Channels.newInputStream(channel), caller);
+                return Wire.readReply(type, Wire.linesOf(Channels.newInputStream(channel)), caller);
             } finally {
                 timeoutThread.interrupt();
             }

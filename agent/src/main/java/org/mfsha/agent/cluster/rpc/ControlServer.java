@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,7 +94,9 @@ public final class ControlServer implements AutoCloseable {
             ScheduledFuture<?> replyDeadline = closeAfter(connection, operationTimeout);
             try {
                 OutputStream out = Channels.newOutputStream(connection);
-                out.write(operations.execute(request, line -> sendProgress(out, line)));
+                out.write(operations
+                        .execute(request, line -> sendProgress(out, line))
+                        .getBytes(StandardCharsets.UTF_8));
             } finally {
                 replyDeadline.cancel(false);
             }
@@ -104,9 +107,9 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    private static void sendProgress(OutputStream out, byte[] line) {
+    private static void sendProgress(OutputStream out, String line) {
         try {
-            out.write(line);
+            out.write(line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.log(System.Logger.Level.DEBUG, () -> "could not send progress to the control client: " + e);
         }

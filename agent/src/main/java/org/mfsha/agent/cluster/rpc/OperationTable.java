@@ -44,7 +44,7 @@ public final class OperationTable {
      * @param progress receives each progress line, if the client has requested them
      * @return the reply line
      */
-    public byte[] execute(String line, Consumer<byte[]> progress) {
+    public String execute(String line, Consumer<String> progress) {
         String name;
         Task task;
         try {
@@ -66,7 +66,7 @@ public final class OperationTable {
         return run(name, task);
     }
 
-    private static byte[] run(String name, Task task) {
+    private static String run(String name, Task task) {
         try {
             return Wire.success(task.run());
         } catch (OperationException e) {

@@ -16,7 +16,7 @@ import org.mfsha.agent.cluster.status.RecordJson;
 public record OperationType<Q extends Record, R>(String name, Class<Q> requestType, Function<Object, R> resultReader) {
     /** Describes an operation whose result is a message for the operator. */
     static <Q extends Record> OperationType<Q, String> ofText(String name, Class<Q> requestType) {
-        return new OperationType<>(name, requestType, RecordJson::readText);
+        return new OperationType<>(name, requestType, json -> RecordJson.read(String.class, json));
     }
 
     /** Describes an operation whose result is a record. */

@@ -6,13 +6,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ProtocolException;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.cluster.status.RecordJson;
-import tools.jackson.core.JacksonException;
-import tools.jackson.jr.ob.JSON;
 
 /** Encodes and decodes the lines of the RPC format, which the package documentation describes. Thread-safe. */
 public final class Wire {
@@ -25,10 +22,22 @@ public final class Wire {
     /** The members of a request that precede the arguments. */
     record Header(String operation, Optional<Boolean> progress, Optional<String> origin) {}
 
+    /** Supplies the lines of a reply. */
+    @FunctionalInterface
+    public interface LineSource {
+        String next() throws IOException;
+    }
+
     private Wire() {}
 
+    /** Returns the lines of a reply that arrives on a socket. */
+    static LineSource linesOf(InputStream stream) {
+        var in = new BufferedInputStream(stream);
+        return () -> readLine(in, MAX_REPLY_BYTES);
+    }
+
     /** Returns the line that requests an operation. */
-    public static <Q extends Record> byte[] request(OperationType<Q, ?> type, Q request, Caller caller) {
+    public static <Q extends Record> String request(OperationType<Q, ?> type, Q request, Caller caller) {
         var header = new Header(
                 type.name(),
                 caller.listener().map(_ -> true),
@@ -44,45 +53,44 @@ public final class Wire {
      * @throws OperationException with the server's message, if the operation failed
      * @throws IOException if the reply is truncated or invalid
      */
-    public static <R> R readReply(OperationType<?, R> type, InputStream stream, Caller caller)
+    public static <R> R readReply(OperationType<?, R> type, LineSource lines, Caller caller)
             throws IOException, OperationException {
-        var in = new BufferedInputStream(stream);
         try {
-            Map<?, ?> reply = parse(readLine(in, MAX_REPLY_BYTES));
+            Map<?, ?> reply = parse(lines.next());
             while (reply.containsKey(PROGRESS)) {
-                caller.progress(RecordJson.readText(reply.get(PROGRESS)));
-                reply = parse(readLine(in, MAX_REPLY_BYTES));
+                caller.progress(RecordJson.read(String.class, reply.get(PROGRESS)));
+                reply = parse(lines.next());
             }
             if (!Boolean.TRUE.equals(reply.get(OK))) {
-                throw new OperationException(RecordJson.readText(reply.get(ERROR)));
+                throw new OperationException(RecordJson.read(String.class, reply.get(ERROR)));
             }
             return type.resultReader().apply(reply.get(RESULT));
-        } catch (IllegalArgumentException | DateTimeException e) {
+        } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    static byte[] progress(String message) {
+    static String progress(String message) {
         return line(Map.of(PROGRESS, message));
     }
 
-    static byte[] success(Object result) {
-        return reply(true, RESULT, RecordJson.toJsonValue(result));
+    static String success(Object result) {
+        return reply(true, RESULT, result);
     }
 
-    static byte[] failure(String message) {
+    static String failure(String message) {
         return reply(false, ERROR, message);
     }
 
-    private static byte[] reply(boolean ok, String name, Object value) {
+    private static String reply(boolean ok, String name, Object value) {
         Map<String, Object> members = new LinkedHashMap<>(); // The hook client depends on the order.
         members.put(OK, ok);
         members.put(name, value);
         return line(members);
     }
 
-    private static byte[] line(Map<String, ?> members) {
-        return (JSON.std.asString(members) + "\n").getBytes(StandardCharsets.UTF_8);
+    private static String line(Map<String, ?> members) {
+        return RecordJson.toLine(members) + "\n";
     }
 
     /**
@@ -112,10 +120,10 @@ public final class Wire {
     static Map<?, ?> parse(String line) {
         String error = "expected a JSON object on a single line";
         try {
-            if (JSON.std.anyFrom(line) instanceof Map<?, ?> members) {
+            if (RecordJson.parse(Object.class, line) instanceof Map<?, ?> members) {
                 return members;
             }
-        } catch (JacksonException e) {
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(error, e);
         }
         throw new IllegalArgumentException(error);

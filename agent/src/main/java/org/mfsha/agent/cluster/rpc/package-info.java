@@ -13,8 +13,7 @@
  * </pre>
  *
  * <p>The arguments of a request are the components of its record. Progress lines are sent only if the request has
- * {@code "progress":true}. A forwarded request also has the member {@code origin}, and the lines of its reply may start
- * with spaces, which keep the stream alive.
+ * {@code "progress":true}. A forwarded request also has the member {@code origin}.
  *
  * <p>There are two other clients: the lab's {@code AgentClient}, and {@code native/hook-client}, which is written in C
  * and requires the members of a reply in the order above, without whitespace.

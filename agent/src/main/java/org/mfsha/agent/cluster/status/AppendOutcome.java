@@ -28,11 +28,6 @@ public record AppendOutcome(
         absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
     }
 
-    /** Creates an outcome without the names of the mounts, as release 0.5.0 reports it. */
-    public AppendOutcome(boolean preserved, int fileCount, List<String> files, List<Long> absentSessions) {
-        this(preserved, fileCount, files, absentSessions, Optional.empty());
-    }
-
     /** Describes the files in which appends may have been overwritten; empty if none is known. */
     public Optional<String> fileWarning() {
         String more =

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Everything that a node sends the others for their status. It travels as JSON over a stream, so nothing is shortened.
+ * Everything that a node sends the others for their status. It travels over a stream, so nothing is shortened.
  * No election or takeover may depend on it. Immutable.
  *
  * <p>The peers fetch a report whenever it differs from the previous one. On an idle node, no component should therefore
@@ -87,7 +87,7 @@ public record NodeReport(
      *
      * @param epoch the epoch of the leader's takeover; a later epoch bump does not change it
      * @param recovery the state of the recovery after that takeover
-     * @param fileSystem empty if the leader runs release 0.5.0
+     * @param fileSystem the chunkservers, mounts and chunks
      */
-    public record Serving(long epoch, RecoveryStatus recovery, Optional<FileSystemStatus> fileSystem) {}
+    public record Serving(long epoch, RecoveryStatus recovery, FileSystemStatus fileSystem) {}
 }

@@ -10,6 +10,8 @@ import static org.mfsha.agent.cluster.status.Scope.DOCTOR;
 import static org.mfsha.agent.cluster.status.Scope.LOCAL;
 import static org.mfsha.agent.cluster.status.Scope.SHARED;
 
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+
 /**
  * The table of all problems and of all findings of {@code mfsha doctor}. The status, the doctor, the health checks, the
  * metrics and the alerting rules take severity and scope only from here. Operators use the labels of these constants in
@@ -23,6 +25,7 @@ public enum ProblemId {
     NODE_UNREACHABLE(MINOR, LOCAL),
     LINK_FAILED(MINOR, LOCAL),
     REPORT_MISSING(MINOR, LOCAL),
+    RELEASE_INCOMPATIBLE(NO_FAILOVER, SHARED),
     ELECTION_SETTINGS_MISMATCH(MINOR, LOCAL),
     KEY_ROTATION_UNFINISHED(MINOR, LOCAL),
     KEY_MISMATCH(MINOR, LOCAL),
@@ -102,6 +105,8 @@ public enum ProblemId {
     CONFIG_NOT_APPLIED(MINOR, LOCAL),
     ACCOUNT_UNRESOLVED(MINOR, SHARED),
     MOOSEFS_UPGRADE(MINOR, LOCAL),
+    /** Also stands for an unknown ID, which only an agent of another release than the installed one can list. */
+    @JsonEnumDefaultValue
     AGENT_OUTDATED(MINOR, LOCAL),
     HOOK_FAILED(MINOR, SHARED),
     CHECK_FAILED(MINOR, SHARED),
@@ -166,7 +171,7 @@ public enum ProblemId {
 
     /**
      * Returns the problem to list for a node that has a degradation with this cause. A leader that was replaced for
-     * being unreachable keeps the cause {@link #VIRTUAL_IP_UNREACHABLE}, because agents of 0.4.0 rely on it. That no
+     * being unreachable keeps the cause {@link #VIRTUAL_IP_UNREACHABLE}, so that it does not take over again. That no
      * longer affects clients, so it is listed as {@link #LEADER_REPLACED}.
      */
     public ProblemId onNode(boolean isLeader) {

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.moosefs.files.DurableFile;
-import tools.jackson.jr.ob.JSON;
 
 /** Stores records in an append-only file, one JSON object per line. Not thread-safe. */
 public final class RecordFile<R extends Record> {
@@ -51,7 +50,7 @@ public final class RecordFile<R extends Record> {
      */
     public CompletableFuture<Void> append(R record) {
         try {
-            DurableFile.append(file, (toLine(record) + "\n").getBytes(StandardCharsets.UTF_8));
+            DurableFile.append(file, (RecordJson.toLine(record) + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not append a " + type.getSimpleName() + " to " + file, e);
             return CompletableFuture.completedFuture(null);
@@ -66,11 +65,6 @@ public final class RecordFile<R extends Record> {
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not fsync {0}: {1}", file, e.getMessage());
         }
-    }
-
-    /** Serializes a record as one line of JSON, without a line terminator. */
-    public static String toLine(Record record) {
-        return JSON.std.asString(RecordJson.toMap(record));
     }
 
     /** Parses one line of JSON. Logs a warning and returns empty if the line is not a valid record. */

@@ -1,6 +1,6 @@
 package org.mfsha.agent.cluster.status;
 
-import java.util.stream.Stream;
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
@@ -30,19 +30,12 @@ public enum Role {
     /** The reporting node receives no heartbeats from the node. */
     UNREACHABLE,
     /** Only a newer version of mfsha knows the node's role. */
+    @JsonEnumDefaultValue
     UNKNOWN;
 
     /** Returns the external form of this role, for example {@code leader}. */
     public String label() {
         return RecordJson.label(this);
-    }
-
-    /** Returns the role with this label, or {@link #UNKNOWN}. */
-    public static Role parse(String label) {
-        return Stream.of(values())
-                .filter(role -> role.label().equals(label))
-                .findFirst()
-                .orElse(UNKNOWN);
     }
 
     /**

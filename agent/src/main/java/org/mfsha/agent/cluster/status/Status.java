@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param pause the current failover pause, if any
  * @param synchronous the state of synchronous replication as last reported by the leader; empty if it is disabled
  * @param recovery the progress or result of the leader's recovery after its takeover; empty if no leader reports one
- * @param redundancy whether the cluster can lose a host now; empty if the agent is older than release 0.5.0
+ * @param redundancy whether the cluster can lose a host now; always present in a reply of the agent
  * @param fileSystem the chunkservers, mounts and chunks; empty if no leader reports them
  */
 public record Status(

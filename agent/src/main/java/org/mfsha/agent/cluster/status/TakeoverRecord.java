@@ -1,7 +1,6 @@
 package org.mfsha.agent.cluster.status;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.mfsha.core.history.EpochRecord.Reason;
@@ -98,28 +97,6 @@ public record TakeoverRecord(
                 phases,
                 descriptions,
                 count,
-                hasAllAcked,
-                recovery,
-                warning,
-                reverted,
-                unverifiedChunks);
-    }
-
-    /** Returns a copy in which the first two phases are one. There must be at least two. */
-    public TakeoverRecord withFirstPhasesCombined() {
-        List<Phase> combined = new ArrayList<>(phases.subList(2, phases.size()));
-        combined.addFirst(new Phase(
-                "earlier-phases", phases.get(0).micros() + phases.get(1).micros()));
-        return new TakeoverRecord(
-                epoch,
-                leader,
-                previousLeader,
-                reason,
-                startedAt,
-                listeningAt,
-                combined,
-                lost,
-                lostCount,
                 hasAllAcked,
                 recovery,
                 warning,

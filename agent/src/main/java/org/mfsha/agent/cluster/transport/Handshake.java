@@ -19,7 +19,7 @@ import org.mfsha.agent.cluster.crypto.StreamKeys;
  */
 final class Handshake {
     private static final int MAGIC = 0x6d667354;
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
     private static final int MAX_NAME_BYTES = 32;
     private static final byte[] EMPTY = {};
 

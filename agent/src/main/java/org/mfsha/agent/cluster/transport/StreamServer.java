@@ -28,7 +28,7 @@ import org.mfsha.agent.workers.Workers;
  */
 public final class StreamServer implements AutoCloseable {
     /** The maximum size of a request body. It must be large enough for the MooseFS configuration. */
-    public static final int MAX_BODY_BYTES = 6 << 20;
+    public static final int MAX_BODY_BYTES = 12 << 20;
 
     private static final System.Logger LOG = System.getLogger(StreamServer.class.getName());
     private static final int BACKLOG = 32;

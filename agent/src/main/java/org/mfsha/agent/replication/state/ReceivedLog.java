@@ -25,8 +25,8 @@ import org.mfsha.moosefs.files.ReplicaDirSource;
 
 /**
  * Stores the leader's entries while no mfsmaster has loaded the replica. The entries go to an additional changelog file
- * in the replica's directory. The file is named like a metalogger's changelog, because a restarted agent, release 0.1.0
- * and {@code mfsmaster -a} all read such files. Thread-safe.
+ * in the replica's directory. The file is named like a metalogger's changelog, because a restarted agent and {@code
+ * mfsmaster -a} both read such files. Thread-safe.
  */
 public final class ReceivedLog implements ReplicaLog {
     private static final String PREFIX = "changelog_ml.";

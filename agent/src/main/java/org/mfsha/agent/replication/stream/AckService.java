@@ -1,23 +1,19 @@
 package org.mfsha.agent.replication.stream;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.Arrays;
+import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.transport.Link;
-import org.mfsha.agent.serving.AckSubscription;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.KnownLeader;
-import org.mfsha.linux.net.AckKey;
 import org.mfsha.linux.net.AckSender;
 
 /**
@@ -75,52 +71,47 @@ public final class AckService {
     }
 
     /**
-     * Serves an {@link AckSubscription} until either side ends it. The reply consists of the source port of the
-     * acknowledgements, followed by one keepalive byte per second. The reply is empty if this node does not follow that
-     * leader, for example just after startup.
+     * Serves {@link Requests#SUBSCRIBE} until either side ends it, with one keep-alive per second. The reply has no
+     * port if this node does not follow that leader, for example just after startup.
      */
-    public void handle(InputStream body, OutputStream response) throws IOException {
-        var request = new DataInputStream(body);
-        var leader = new NodeId(request.readUTF());
-        long epoch = request.readLong();
-        var key = new AckKey(request.readLong(), request.readLong());
-        byte[] leaderAddress = request.readAllBytes();
+    public void serve(Requests.Subscription request, ReplyWriter<Requests.AckSource> replies)
+            throws IOException, InterruptedException {
         var cancelled = new CountDownLatch(1);
-        var out = new DataOutputStream(response);
-        synchronized (this) {
-            if (followedLeader
-                    .filter(current -> current.id().equals(leader) && current.epoch() == epoch)
-                    .isEmpty()) {
-                return;
-            }
-            Link link = linkTo(leader, leaderAddress);
-            cancelSubscription();
-            subscription = Optional.of(cancelled);
-            out.writeInt(ackSender.start(link.local(), link.remote(), key));
-        }
+        Optional<Integer> port = startSubscription(request, cancelled);
         try {
-            do {
-                out.writeByte(1);
-                out.flush();
-            } while (!cancelled.await(KEEPALIVE_MILLIS, TimeUnit.MILLISECONDS));
+            replies.send(new Requests.AckSource(port));
+            if (port.isPresent()) {
+                do {
+                    replies.keepAlive();
+                } while (!cancelled.await(KEEPALIVE_MILLIS, TimeUnit.MILLISECONDS));
+            }
         } catch (IOException e) { // The leader subscribes again if it still needs acknowledgements.
-            LOG.log(Level.DEBUG, () -> leader + " closed its subscription to acknowledgements: " + e.getMessage());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            LOG.log(
+                    Level.DEBUG,
+                    () -> request.leader() + " closed its subscription to acknowledgements: " + e.getMessage());
         } finally {
             endSubscription(cancelled);
         }
     }
 
-    /**
-     * Returns the network link over which the leader wants to receive acknowledgements.
-     *
-     * @param address the leader's address on that link; empty if the leader's agent supports only one link
-     */
-    private Link linkTo(NodeId leader, byte[] address) throws IOException {
+    /** Returns the source port of the acknowledgements; empty if this node does not follow that leader. */
+    private synchronized Optional<Integer> startSubscription(Requests.Subscription request, CountDownLatch cancelled)
+            throws IOException {
+        if (followedLeader
+                .filter(current -> current.id().equals(request.leader()) && current.epoch() == request.epoch())
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        Link link = linkTo(request.leader(), request.address());
+        cancelSubscription();
+        subscription = Optional.of(cancelled);
+        return Optional.of(ackSender.start(link.local(), link.remote(), request.key()));
+    }
+
+    /** Returns the network link on which the leader has the given address. */
+    private Link linkTo(NodeId leader, Inet4Address address) throws IOException {
         return links.linksTo(leader).stream()
-                .filter(link -> address.length == 0
-                        || Arrays.equals(link.remote().getAddress().getAddress(), address))
+                .filter(link -> link.remote().getAddress().equals(address))
                 .findFirst()
                 .orElseThrow(() -> new IOException("the request uses an address of " + leader
                         + " that is not configured on this node: set CANDIDATES to the same value on all nodes"));

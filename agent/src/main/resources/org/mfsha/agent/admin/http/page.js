@@ -117,7 +117,7 @@ function nodeDetail(node, status) {
   }
   if (node.notReadyReason) return node.notReadyReason;
   if (node.degradations?.length) {
-    return "degraded: " + node.degradations.map(degradation => degradation.cause.replaceAll("-", " ")).join(", ");
+    return "degraded: " + node.degradations.map(degradation => degradation.id.replaceAll("-", " ")).join(", ");
   }
   if (node.kind === "witness" || node.lagEntries === undefined) return "";
   return node.lagEntries ? formatCount(node.lagEntries, "entry", "entries") + " behind" : "up to date";
@@ -533,8 +533,7 @@ function renderTakeovers() {
   const recent = takeovers.filter(takeover => takeover.leader).slice(-8).reverse();
   $("#takeovers").hidden = !recent.length;
   const maxMicros = Math.max(1, ...recent.map(totalMicros));
-  // An agent of release 0.5.0 sends no notes.
-  const rows = recent.map(takeover => [takeover, latest.takeoverNotes?.find(notes => notes.epoch === takeover.epoch)]);
+  const rows = recent.map(takeover => [takeover, latest.takeoverNotes.find(notes => notes.epoch === takeover.epoch)]);
   updateChildren($("#takeovers ol"), rows, all => all.flatMap(([takeover, notes]) => [
     element("li", {}, takeoverDetails(takeover, notes, maxMicros)),
     ...(notes?.gap ? [element("li", { className: "gap" }, ...withCommands(toSentence(notes.gap)))] : [])]));

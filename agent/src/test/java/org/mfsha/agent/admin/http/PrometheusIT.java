@@ -25,7 +25,6 @@ import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.cluster.status.StatusExamples;
-import tools.jackson.jr.ob.JSON;
 
 /**
  * Validates the agent's metrics and the packaged alert rules and Grafana dashboard with promtool, and checks that they
@@ -147,7 +146,7 @@ final class PrometheusIT {
     @Test
     void dashboardExpressionsAreValidAndUseExistingMetrics() throws Exception {
         List<String> expressions = new ArrayList<>();
-        collect(JSON.std.anyFrom(Files.readString(DASHBOARD)), expressions);
+        collect(RecordJson.parse(Object.class, Files.readString(DASHBOARD)), expressions);
         assertThat(expressions).hasSizeGreaterThan(5);
         assertThat(unknownMetrics(String.join("\n", expressions))).isEmpty();
 
@@ -156,7 +155,7 @@ final class PrometheusIT {
             rules.append("  - record: panel_")
                     .append(rules.length()) // Any unique suffix will do.
                     .append("\n    expr: ")
-                    .append(JSON.std.asString(expression.replace("$__rate_interval", "5m")))
+                    .append(RecordJson.toLine(expression.replace("$__rate_interval", "5m")))
                     .append('\n');
         }
         Path file = Files.writeString(directory.resolve("rules.yml"), rules);

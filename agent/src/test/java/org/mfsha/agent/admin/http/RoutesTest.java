@@ -9,7 +9,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.Status;
-import tools.jackson.jr.ob.JSON;
+import org.mfsha.agent.cluster.status.TestJson;
 
 final class RoutesTest {
     private static final String M1 = "http://10.77.0.11:9431";
@@ -42,7 +42,7 @@ final class RoutesTest {
     void statusAndHistoryOmitNamesOfLostFiles() {
         Response response = get("/status", "");
 
-        assertThat(RecordJson.read(Status.class, JSON.std.anyFrom(response.body())))
+        assertThat(RecordJson.parse(Status.class, response.body()))
                 .isEqualTo(Snapshots.seenBy("m2").status());
         assertThat(response.body()).contains("\"lostCount\":7").doesNotContain("payroll");
         assertThat(get("/history", "").body()).contains("lease-lost").doesNotContain("payroll");
@@ -127,6 +127,6 @@ final class RoutesTest {
     }
 
     private Object dataPointsAfter(long millis) {
-        return JSON.std.mapFrom(get("/overview", "after=" + millis).body()).get("points");
+        return TestJson.parseObject(get("/overview", "after=" + millis).body()).get("points");
     }
 }

@@ -9,6 +9,7 @@ import org.mfsha.agent.cluster.status.ArchiveStatus;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.cluster.status.Status;
@@ -46,7 +47,7 @@ final class Snapshots {
         return new NodeStatus(
                 name,
                 candidate ? "candidate" : "witness",
-                Role.parse(role),
+                RecordJson.read(Role.class, role),
                 reachable,
                 hot,
                 candidate && !hot && !role.equals("leader") ? Optional.of("loading metadata") : Optional.empty(),

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,16 +58,5 @@ final class DissolveOperationTest {
     @Test
     void dissolvedNodeCannotCompleteItsOwnEarlierLeave() throws Exception {
         assertThat(new Dissolution(data).lastLeaderEpoch()).isEmpty();
-    }
-
-    @Test
-    void reasonDissolvesTheClusterOnlyInARequestOfTheOldRelease() {
-        var request = Api.SetMaintenance.ofDissolution("m2", true, "root");
-        var ofOperator = new Api.SetMaintenance("m2", true, "root", request.reason());
-        var ofOldRelease = new Api.SetMaintenance("m2", true, "root", request.reason(), Optional.empty());
-
-        assertThat(List.of(request, ofOperator, ofOldRelease))
-                .map(Api.SetMaintenance::isDissolution)
-                .containsExactly(true, false, true);
     }
 }

@@ -3,14 +3,15 @@ package org.mfsha.agent.admin.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.Operation;
@@ -45,14 +46,8 @@ final class OperationRouterTest {
 
     private InputStream sendToRemote(NodeId node, String name, byte[] body) throws IOException {
         assertThat(node).isEqualTo(M2);
-        var reply = new ByteArrayOutputStream() {
-            @Override
-            public void flush() {
-                flushed.countDown();
-            }
-        };
-        remote.handle(name, new ByteArrayInputStream(body), reply);
-        return new ByteArrayInputStream(reply.toByteArray());
+        var handlers = new RequestHandlers().addStreaming(Requests.OPERATION, remote::executeForwarded);
+        return new InMemoryRequester(handlers, flushed::countDown).transmit(node, name, body);
     }
 
     private <Q extends Record, R> R forward(OperationType<Q, R> type, Q request, Caller caller, Operation<Q, R> body)

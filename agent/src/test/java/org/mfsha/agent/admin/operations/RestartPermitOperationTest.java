@@ -3,8 +3,6 @@ package org.mfsha.agent.admin.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
@@ -12,6 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requester;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
 import org.mfsha.agent.cluster.rpc.Caller;
@@ -19,7 +21,6 @@ import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.cluster.rpc.OperationTable;
 import org.mfsha.agent.cluster.status.RiskExamples;
 import org.mfsha.agent.cluster.transport.RemoteException;
-import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
@@ -34,8 +35,7 @@ final class RestartPermitOperationTest {
         return new RestartPermitOperation(node, view, permits, () -> RiskExamples.rule("m1 leader"));
     }
 
-    private static PermitDecision requestPermit(LogFetchClient.RequestSender sender)
-            throws OperationException, InterruptedException {
+    private static PermitDecision requestPermit(Requester sender) throws OperationException, InterruptedException {
         var self = new NodeId("m2");
         RestartPermitOperation operation = operation(self, new CurrentView(Views.following(Views.SELF.name())));
         return new OperationRouter(self, sender, new OperationTable())
@@ -54,9 +54,8 @@ final class RestartPermitOperationTest {
                 },
                 new OperationTable());
         router.add(Api.RESTART_PERMIT, operation(Views.SELF, view));
-        var reply = new ByteArrayOutputStream();
-        router.handle(name, new ByteArrayInputStream(body), reply);
-        return new ByteArrayInputStream(reply.toByteArray());
+        var handlers = new RequestHandlers().addStreaming(Requests.OPERATION, router::executeForwarded);
+        return new InMemoryRequester(handlers).transmit(Views.SELF, name, body);
     }
 
     @Test

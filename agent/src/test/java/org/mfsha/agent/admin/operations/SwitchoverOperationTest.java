@@ -3,10 +3,7 @@ package org.mfsha.agent.admin.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,6 +25,10 @@ import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.Replies;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
 import org.mfsha.agent.cluster.rpc.OperationException;
@@ -92,7 +93,6 @@ final class SwitchoverOperationTest {
 
     @Test
     void sendsKeepalivesToForwardingNodeWhileHookRuns() throws IOException {
-        var reply = new ByteArrayOutputStream();
         var router = new OperationRouter(
                 Views.SELF,
                 (_, _, _) -> {
@@ -100,12 +100,15 @@ final class SwitchoverOperationTest {
                 },
                 new OperationTable());
         router.add(Api.SWITCHOVER, switchover);
-        byte[] request =
-                Wire.request(Api.SWITCHOVER, new Api.Switchover(Optional.of("m2"), false, false), Caller.LOCAL);
+        var requester =
+                new InMemoryRequester(new RequestHandlers().addStreaming(Requests.OPERATION, router::executeForwarded));
+        var request = new Requests.ControlLine(
+                Wire.request(Api.SWITCHOVER, new Api.Switchover(Optional.of("m2"), false, false), Caller.LOCAL));
 
-        router.handle(OperationRouter.REQUEST, new ByteArrayInputStream(request), reply);
-
-        assertThat(reply.toString(StandardCharsets.US_ASCII)).startsWith(" ").contains("not to m2 now");
+        try (Replies<Requests.ControlLine> replies = requester.open(Views.SELF, Requests.OPERATION, request)) {
+            assertThat(replies.awaitKeepAlive()).isTrue();
+            assertThat(replies.next().json()).contains("not to m2 now");
+        }
     }
 
     @Test

@@ -25,7 +25,6 @@ final class SetupRulesTest {
             strings = {
                 "FIRST",
                 "FIRST HAS_METADATA",
-                "OLD_DROP_IN",
                 "FIRST MASTER_RUNS HAS_METADATA VIRTUAL_IP_AT_BOOT ADOPTION_PENDING"
             })
     void acceptsHost(String facts) {
@@ -44,8 +43,7 @@ final class SetupRulesTest {
         "FIRST NAME_IS_SERVED, on its host",
         "FIRST NAME_IS_SERVED HAS_METADATA, on its host",
         "FIRST OUTDATED_METADATA, is outdated",
-        "FIRST ADOPTION_PENDING VIRTUAL_IP_AT_BOOT, is not running",
-        "FIRST MASTER_RUNS OLD_DROP_IN, earlier release"
+        "FIRST ADOPTION_PENDING VIRTUAL_IP_AT_BOOT, is not running"
     })
     void refusesHostWithOneReason(String facts, String reason) {
         assertThat(obstacles(facts)).singleElement().asString().contains(reason);

@@ -57,8 +57,8 @@ final class SetupUndoTest {
     /** The log stays on a host until {@code mfsha leave}, which may be many releases later. */
     @Test
     void readsLogOfTheFirstReleaseThatHadOne() throws IOException {
-        var log =
-                new SetupLog(Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/releases/0.6.0/data"));
+        var log = new SetupLog(
+                Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/previous-release/data"));
 
         assertThat(log.subjects(SetupLog.Kind.DELAY)).containsExactly("/etc/mfs/mfschunkserver.cfg");
         assertThat(log.subjects(SetupLog.Kind.DISABLED)).containsExactly("moosefs-master");

@@ -27,7 +27,7 @@ public final class PeerMessageFuzzer {
         } catch (IOException _) {
             return; // Invalid input.
         }
-        // An agent includes parts of received messages in its own. The first encoding may shorten texts.
+        // An agent includes parts of received messages in its own.
         byte[] encoded = PeerCodec.encode(message);
         assertThat(PeerCodec.encode(PeerCodec.decode(encoded))).isEqualTo(encoded);
     }

@@ -89,7 +89,8 @@ final class ControlTest {
     @Test
     void rejectsRequestWithMissingOrMistypedArgument() throws Exception {
         assertThat(exchange("{\"operation\":\"echo\"}")).contains("invalid request", "text is missing");
-        assertThat(exchange("{\"operation\":\"echo\",\"text\":4}")).contains("invalid request", "not of type string");
+        assertThat(exchange("{\"operation\":\"echo\",\"text\":4}"))
+                .contains("invalid request", "text is missing or invalid");
     }
 
     @Test

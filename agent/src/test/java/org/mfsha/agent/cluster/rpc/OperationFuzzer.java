@@ -28,7 +28,7 @@ public final class OperationFuzzer {
             // An invalid request, which OperationTable reports to the caller.
         }
         try {
-            Wire.readReply(type, new ByteArrayInputStream(input, 1, input.length - 1), Caller.LOCAL);
+            Wire.readReply(type, Wire.linesOf(new ByteArrayInputStream(input, 1, input.length - 1)), Caller.LOCAL);
         } catch (IOException | OperationException _) {
             // An invalid reply, or one that reports a failure.
         }

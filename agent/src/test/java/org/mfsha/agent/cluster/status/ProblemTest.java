@@ -29,21 +29,22 @@ final class ProblemTest {
     }
 
     @Test
-    void jsonKeepsAllPartsAndHasTheMembersOfThePreviousRelease() {
+    void jsonKeepsAllPartsAndHasDerivedMembers() {
         var problem = new Problem(ProblemId.SLOW_DISK, "m2", "slow", "a\nb", "wait");
 
         Map<String, Object> json = RecordJson.toMap(problem);
 
         assertThat(RecordJson.read(Problem.class, json)).isEqualTo(problem);
         assertThat(json)
-                .containsAllEntriesOf(Map.of(
-                        "node", "m2", "cause", "slow-disk", "severity", "warning", "message", problem.message()));
+                .containsAllEntriesOf(Map.of("id", "slow-disk", "severity", "warning", "message", problem.message()));
     }
 
     @Test
-    void readsDegradationOfThePreviousRelease() {
-        assertThat(RecordJson.read(Problem.class, Map.of("node", "m2", "cause", "slow-disk", "message", "slow")))
-                .isEqualTo(ProblemId.SLOW_DISK.problem("m2", "slow", ""));
+    void readsUnknownIdAsOutdatedAgent() {
+        Map<String, Object> json = RecordJson.toMap(ProblemId.SLOW_DISK.problem("m2", "slow", ""));
+        json.put("id", "of-a-later-release");
+
+        assertThat(RecordJson.read(Problem.class, json)).isEqualTo(ProblemId.AGENT_OUTDATED.problem("m2", "slow", ""));
     }
 
     @Test

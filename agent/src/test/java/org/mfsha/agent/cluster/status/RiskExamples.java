@@ -55,7 +55,7 @@ public final class RiskExamples {
         String name = words.getFirst();
         NodeKind kind =
                 name.startsWith("w") ? NodeKind.WITNESS : name.startsWith("r") ? NodeKind.REMOTE : NodeKind.CANDIDATE;
-        Role role = Role.parse(words.get(1));
+        Role role = RecordJson.read(Role.class, words.get(1));
         Map<String, Object> members = RecordJson.toMap(
                 StatusExamples.node(name, kind, role, words.contains("hot"), role != Role.UNREACHABLE));
         members.put("settingsMatch", !words.contains("mismatch"));

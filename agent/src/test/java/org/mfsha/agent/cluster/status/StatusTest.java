@@ -12,7 +12,6 @@ import org.mfsha.agent.cli.AnsiStyle;
 import org.mfsha.agent.cli.StatusText;
 import org.mfsha.core.election.PauseView;
 import org.mfsha.core.history.Position;
-import tools.jackson.jr.ob.JSON;
 
 final class StatusTest {
     private static final NodeStatus LEADER = new NodeStatus(
@@ -78,7 +77,7 @@ final class StatusTest {
     }
 
     private static Status roundTrip(Status status) {
-        return RecordJson.read(Status.class, JSON.std.anyFrom(JSON.std.asString(RecordJson.toMap(status))));
+        return RecordJson.read(Status.class, RecordJson.parse(Object.class, RecordJson.toLine(status)));
     }
 
     @Test
@@ -125,10 +124,12 @@ final class StatusTest {
 
     @Test
     void leaderLineMentionsTheLeaseOnlyWhenItHasExpired() {
-        String json = JSON.std.asString(RecordJson.toMap(status(Optional.of("m1"))));
+        String json = RecordJson.toLine(RecordJson.toMap(status(Optional.of("m1"))));
         Status expired = RecordJson.read(
                 Status.class,
-                JSON.std.anyFrom(json.replaceFirst("\"leaseRemainingMillis\":\\d+", "\"leaseRemainingMillis\":0")));
+                RecordJson.parse(
+                        Object.class,
+                        json.replaceFirst("\"leaseRemainingMillis\":\\d+", "\"leaseRemainingMillis\":0")));
 
         assertThat(StatusText.render(expired))
                 .startsWith("Leader:     m1, epoch 4, not serving until its lease is renewed\n");
@@ -136,7 +137,7 @@ final class StatusTest {
 
     @Test
     void jsonContainsIdSeverityAndMessageOfEachProblem() {
-        assertThat(JSON.std.asString(RecordJson.toMap(status(Optional.of("m1")))))
+        assertThat(RecordJson.toLine(RecordJson.toMap(status(Optional.of("m1")))))
                 .contains("\"problems\":[{\"id\":\"config-drift\",\"severity\":\"warning\",\"impact\":\"minor\","
                         + "\"subject\":")
                 .contains("\"message\":\"mfsexports.cfg differs");
@@ -187,9 +188,11 @@ final class StatusTest {
     void rendersTakeoverThatLostNoAcknowledgedChange() {
         var lossless = TakeoverRecords.of(5, "m2", Optional.of("m1"), "lease-lost", true);
         assertThat(StatusText.render(lossless)).contains("the metadata is complete, but appends are unverified");
-        assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of())))
+        assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of(), Optional.empty())))
                 .contains("no acknowledged change was lost");
-        assertThat(renderWith(lossless, new AppendOutcome(false, 2, List.of("inode 5 (10.0.0.7)"), List.of(7L))))
+        assertThat(renderWith(
+                        lossless,
+                        new AppendOutcome(false, 2, List.of("inode 5 (10.0.0.7)"), List.of(7L), Optional.empty())))
                 .contains("may be missing: inode 5 (10.0.0.7) and 1 more", "sessions [7] did not reconnect")
                 .doesNotContain("no acknowledged change was lost");
         assertThat(StatusText.render(lossless.withLost(List.of("CREATE /a/b"), 1)))
@@ -266,7 +269,7 @@ final class StatusTest {
                             chunkservers: 3 of 4, proxied clients: 12, delayed requests: 5 now, 130 in total
                             waiting for chunkservers to register their chunks
                 """);
-        assertThat(JSON.std.asString(RecordJson.toMap(status))).contains("\"recovery\":{\"active\":true,");
+        assertThat(RecordJson.toLine(status)).contains("\"recovery\":{\"active\":true,");
         assertThat(roundTrip(status).recovery()).contains(StatusExamples.registering(9_000));
     }
 

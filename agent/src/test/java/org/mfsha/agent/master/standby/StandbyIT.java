@@ -3,8 +3,6 @@ package org.mfsha.agent.master.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.master.MasterLauncher;
@@ -205,9 +204,9 @@ final class StandbyIT {
             signal(standby, "STOP");
             standby.append(new ChangelogEntry(version, VALID_ENTRY));
 
-            var reply = new ByteArrayOutputStream();
-            ReplayBarrier.handle(Optional.of(standby), new ByteArrayInputStream(new byte[Long.BYTES]), reply);
-            assertThat(reply.toByteArray()).containsExactly(0);
+            assertThat(ReplayBarrier.reply(Optional.of(standby), new Requests.Version(0))
+                            .finished())
+                    .isFalse();
             assertThat(standby.replayedVersion()).isEqualTo(version);
 
             signal(standby, "CONT");

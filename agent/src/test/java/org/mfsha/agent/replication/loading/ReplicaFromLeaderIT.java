@@ -3,8 +3,6 @@ package org.mfsha.agent.replication.loading;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -22,6 +20,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.state.AvailableLog;
@@ -188,13 +189,8 @@ final class ReplicaFromLeaderIT {
     private static LogFetchClient client(AvailableLog... replies) {
         Deque<AvailableLog> remaining = new ArrayDeque<>(List.of(replies));
         var handler = new LogFetchHandler(remaining::remove, new ReplyRecords());
-        return new LogFetchClient(
-                (_, _, body) -> {
-                    var reply = new ByteArrayOutputStream();
-                    handler.handle(new ByteArrayInputStream(body), reply);
-                    return new ByteArrayInputStream(reply.toByteArray());
-                },
-                new ReplyRecords());
+        var handlers = new RequestHandlers().add(Requests.FETCH_LOG, handler::fetch);
+        return new LogFetchClient(new InMemoryRequester(handlers), new ReplyRecords());
     }
 
     private static AvailableLog serving(Lineage lineage) {

@@ -63,7 +63,6 @@ final class DiskDataTest {
                 .hasMessageContaining("belongs to another cluster");
     }
 
-    /** Release 0.1.0 did not fsync the takeover entries that precede the leader log. */
     @Test
     void endsBeforeGapBetweenChangelogAndLeaderLog() throws IOException {
         assertLoadsUpTo(13, leaderLog("20: 5|ACCESS(1)\n21: 5|ACCESS(1)\n"));

@@ -1,25 +1,27 @@
 package org.mfsha.agent.replication.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.KnownLeader;
+import org.mfsha.linux.net.AckKey;
 
 @Timeout(60)
 final class AckServiceTest {
@@ -28,7 +30,7 @@ final class AckServiceTest {
     private static final InetSocketAddress DISCARD = new InetSocketAddress(InetAddress.getLoopbackAddress(), 9);
 
     private final AckService service = new AckService(_ -> List.of(new Link(DISCARD, DISCARD)));
-    private final ByteArrayOutputStream reply = new ByteArrayOutputStream();
+    private final CountDownLatch replied = new CountDownLatch(1);
     private final FutureTask<Boolean> subscription = new FutureTask<>(this::subscribe);
 
     @AfterEach
@@ -46,7 +48,7 @@ final class AckServiceTest {
         service.follow(leaderOf(EPOCH));
         Thread.ofPlatform().daemon().start(subscription);
 
-        await().until(() -> reply.size() > 0);
+        replied.await();
         service.stop();
         assertThat(subscription.get()).isTrue();
     }
@@ -60,13 +62,12 @@ final class AckServiceTest {
 
     /** Blocks until the subscription ends, and returns whether it was accepted. */
     private boolean subscribe() throws IOException {
-        var request = new ByteArrayOutputStream();
-        var out = new DataOutputStream(request);
-        out.writeUTF(LEADER.name());
-        out.writeLong(EPOCH);
-        out.write(new byte[2 * Long.BYTES]); // the key
-        service.handle(new ByteArrayInputStream(request.toByteArray()), reply);
-        return reply.size() > 0;
+        var handlers = new RequestHandlers().addStreaming(Requests.SUBSCRIBE, service::serve);
+        var request = new Requests.Subscription(LEADER, EPOCH, AckKey.random(), (Inet4Address) DISCARD.getAddress());
+        return new InMemoryRequester(handlers, replied::countDown)
+                .call(new NodeId("m2"), Requests.SUBSCRIBE, request)
+                .port()
+                .isPresent();
     }
 
     private static Optional<KnownLeader> leaderOf(long epoch) {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +18,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.codec.LineageCodec;
+import org.mfsha.agent.cluster.codec.PeerCodec;
+import org.mfsha.agent.cluster.requests.InMemoryRequester;
+import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requester;
+import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.replication.state.AvailableLog;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
@@ -127,12 +129,6 @@ final class LogFetchProtocolTest {
     }
 
     @Test
-    void rejectsTruncatedRequest() {
-        assertThatThrownBy(() -> handler.handle(new ByteArrayInputStream(new byte[7]), new ByteArrayOutputStream()))
-                .isInstanceOf(IOException.class);
-    }
-
-    @Test
     void rejectsReplyTruncatedAtAnyOffset() throws IOException {
         byte[] complete = encodedReplyFrom(15);
         for (int length = 0; length < complete.length; length++) {
@@ -159,42 +155,13 @@ final class LogFetchProtocolTest {
     }
 
     @Test
-    void rejectsInvalidEntryCount() throws IOException {
-        assertRejected(malformedReply(Integer.MAX_VALUE), "invalid number of changelog entries");
-        assertRejected(malformedReply(-1), "invalid number of changelog entries");
-    }
-
-    @Test
-    void rejectsInvalidEntryLengthBeforeReadingEntry() throws IOException {
-        assertRejected(malformedReply(1, Integer.MAX_VALUE), "bytes");
-        assertRejected(malformedReply(1, 0), "bytes");
-        assertRejected(malformedReply(1, -5), "bytes");
-    }
-
-    @Test
-    void rejectsEntryWithoutTerminatingNewline() throws IOException {
-        byte[] line = "10: 1|LENGTH(5,100)".getBytes(StandardCharsets.US_ASCII);
-
-        assertRejected(replyWithLine(line), "without a terminating newline");
-    }
-
-    @Test
     void rejectsEntryWithEmbeddedNewline() throws IOException {
-        assertRejected(
-                replyWithLine("10: 1|X()\n11: 1|Y()\n".getBytes(StandardCharsets.US_ASCII)), "contains a line break");
-    }
+        String reply = new String(encodedReplyFrom(10), StandardCharsets.ISO_8859_1);
+        byte[] changed = reply.replace("CREATE", "CRE\nTE").getBytes(StandardCharsets.ISO_8859_1);
 
-    @Test
-    void rejectsInvalidLineage() throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        var out = new DataOutputStream(bytes);
-        out.writeByte(1);
-        out.writeLong(-1);
-        out.writeUTF("a");
-        out.writeLong(1);
-        out.writeByte(1);
-
-        assertRejected(bytes, "invalid lineage");
+        assertThatThrownBy(() -> clientReceiving(changed).fetch(PEER, 10))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("contains a line break");
     }
 
     @Test
@@ -220,56 +187,22 @@ final class LogFetchProtocolTest {
         assertThat(closed).hasValue(2);
     }
 
-    private static void assertRejected(ByteArrayOutputStream reply, String message) {
-        assertThatThrownBy(() -> clientReceiving(reply.toByteArray()).fetch(PEER, 10))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining(message);
-    }
-
-    private static ByteArrayOutputStream malformedReply(int... numbers) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        var out = new DataOutputStream(bytes);
-        LineageCodec.write(out, LINEAGE);
-        out.writeBoolean(true);
-        for (int number : numbers) {
-            out.writeInt(number);
-        }
-        return bytes;
-    }
-
-    private static ByteArrayOutputStream replyWithLine(byte[] line) throws IOException {
-        ByteArrayOutputStream bytes = malformedReply(1, line.length);
-        bytes.write(line);
-        return bytes;
-    }
-
     private byte[] encodedReplyFrom(long version) throws IOException {
-        try (InputStream reply = handleRequest(handler, bytesOf(version))) {
+        byte[] body = PeerCodec.encode(Requests.Version.class, new Requests.Version(version));
+        try (InputStream reply = requesterOf(handler).transmit(PEER, Requests.FETCH_LOG.name(), body)) {
             return reply.readAllBytes();
         }
     }
 
-    private static byte[] bytesOf(long version) {
-        return java.nio.ByteBuffer.allocate(Long.BYTES).putLong(version).array();
+    private static Requester requesterOf(LogFetchHandler handler) {
+        return new InMemoryRequester(new RequestHandlers().add(Requests.FETCH_LOG, handler::fetch));
     }
 
     private static LogFetchClient clientOf(LogFetchHandler handler) {
-        return new LogFetchClient(
-                (node, name, body) -> {
-                    assertThat(node).isEqualTo(PEER);
-                    assertThat(name).isEqualTo(LogFetchHandler.REQUEST);
-                    return handleRequest(handler, body);
-                },
-                new ReplyRecords());
+        return new LogFetchClient(requesterOf(handler), new ReplyRecords());
     }
 
     private static LogFetchClient clientReceiving(byte[] reply) {
         return new LogFetchClient((_, _, _) -> new ByteArrayInputStream(reply), new ReplyRecords());
-    }
-
-    private static InputStream handleRequest(LogFetchHandler handler, byte[] body) throws IOException {
-        var response = new ByteArrayOutputStream();
-        handler.handle(new ByteArrayInputStream(body), response);
-        return new ByteArrayInputStream(response.toByteArray());
     }
 }

@@ -48,7 +48,7 @@ final class OutdatedFilesMonitorTest {
 
     @Test
     void renamesOnlyFilesOfMasterAndBlocksItsStart() throws IOException {
-        write("mfsha.outdated", "left by 0.1.0");
+        write("mfsha.outdated", "an incomplete marker");
 
         check(monitor(false), 2);
 

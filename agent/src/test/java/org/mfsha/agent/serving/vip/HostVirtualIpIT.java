@@ -49,16 +49,11 @@ final class HostVirtualIpIT {
             shell("""
                     rule() { ip rule add "$@" ipproto 6 lookup 167772260 priority 1 protocol kernel; }
                     ip route add local default dev lo table 167772260 proto kernel
-                    rule from 10.0.0.100 iif lo sport 19421
-                    rule to 10.0.0.100 iif lo dport 19421
-                    rule from 10.0.0.100 iif lo sport 9421 dport 511
                     rule to 10.0.0.100 sport 510
-                    nft 'table inet mfsha-proxy-10.0.0.100 { chain untrack { type filter hook output priority -300;
-                        ip daddr 10.0.0.100 tcp dport 19421 notrack; }; }'
                     """);
 
             try (VirtualIp _ = open(host.virtualIp())) {
-                assertThat(shell(LIST_ALL)).doesNotContain("mfsha-proxy", "167772260");
+                assertThat(shell(LIST_ALL)).doesNotContain("167772260");
             }
 
             assertThat(shell(LIST_ALL)).isEqualTo(before);

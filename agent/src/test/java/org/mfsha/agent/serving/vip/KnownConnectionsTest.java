@@ -17,7 +17,7 @@ final class KnownConnectionsTest {
     private final KnownConnections known = new KnownConnections();
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 99, 100, 101, 250, 1000})
+    @ValueSource(ints = {0, 1, 79, 80, 81, 200, 1000})
     void reassemblesConnectionListOfAnySize(int size) {
         known.replace(0, clients(3), Duration.ZERO);
         messages(1, 1, size).forEach(part -> known.accept(part));
@@ -27,20 +27,20 @@ final class KnownConnectionsTest {
 
     @Test
     void acceptsReorderedAndDuplicateParts() {
-        List<Connections> parts = messages(1, 1, 250);
+        List<Connections> parts = messages(1, 1, 200);
         known.accept(parts.get(2));
         known.accept(parts.get(0));
         known.accept(parts.get(2));
         known.accept(parts.get(1));
         known.accept(parts.get(0));
 
-        assertThat(known.all()).containsExactlyInAnyOrderElementsOf(clients(250));
+        assertThat(known.all()).containsExactlyInAnyOrderElementsOf(clients(200));
     }
 
     @Test
     void keepsPreviousListUntilAllPartsHaveArrived() {
         known.replace(0, clients(3), Duration.ZERO);
-        List<Connections> parts = messages(1, 1, 250);
+        List<Connections> parts = messages(1, 1, 200);
         known.accept(parts.get(0));
         known.accept(parts.get(1));
 
@@ -49,7 +49,7 @@ final class KnownConnectionsTest {
 
     @Test
     void replacesIncompleteListWithNextList() {
-        known.accept(messages(1, 1, 250).get(0));
+        known.accept(messages(1, 1, 200).get(0));
         messages(1, 2, 120).forEach(part -> known.accept(part));
 
         assertThat(known.all()).containsExactlyInAnyOrderElementsOf(clients(120));
@@ -75,7 +75,7 @@ final class KnownConnectionsTest {
 
     @Test
     void shorterListFullyReplacesPreviousList() {
-        messages(1, 1, 250).forEach(part -> known.accept(part));
+        messages(1, 1, 200).forEach(part -> known.accept(part));
         messages(1, 2, 2).forEach(part -> known.accept(part));
 
         assertThat(known.all()).isEqualTo(clients(2));
