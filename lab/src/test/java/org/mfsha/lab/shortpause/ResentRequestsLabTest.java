@@ -22,9 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.lab.MooseFs;
+import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.LostReplyTests;
 import org.mfsha.lab.system.Await;
@@ -33,7 +32,7 @@ import org.mfsha.linux.NativeFunction;
 
 /**
  * Tests that a request whose reply was lost with the leader does no silent damage when the mount resends it. These
- * requests are ambiguous even with a reply record. With {@code SYNCHRONOUS = off}, the proxy has only the changelog.
+ * requests are ambiguous even with a reply record, or get no record.
  */
 @Tag("long")
 class ResentRequestsLabTest extends LostReplyTests {
@@ -48,16 +47,16 @@ class ResentRequestsLabTest extends LostReplyTests {
     /** The notification of the new length can precede the reply in its TCP segment. */
     private static final String APPEND_REPLY = "{ 439, 703 }";
 
+    /** The shortest request that exchanges two names of one character, with its header. */
+    private static final int RENAME_BYTES = 37;
+
     private static final int JOBS = 8;
     private static final int HOST_LOSSES = 20;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"on", "off"})
-    void exchangeWhoseReplyWasLostFailsAndIsNotUndone(String synchronous) throws Exception {
+    @Test
+    void exchangeWhoseReplyWasLostFailsAndIsNotUndone() throws Exception {
         assumeExchange();
-        useMode(synchronous);
         Path pair = createPair(first);
-        awaitLongChangelog();
 
         Future<Boolean> exchanged = loseReply(RENAME_REPLY, "|MOVE(", () -> exchange(pair));
         loseLeader();
@@ -67,14 +66,65 @@ class ResentRequestsLabTest extends LostReplyTests {
         assertHistoryNames("exchange in inode " + Files.getAttribute(pair, "unix:ino"));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"on", "off"})
+    /**
+     * Exchanges that mfsmaster executes in one iteration get no reply records. Synchronous replication holds their
+     * replies, although their entries survive. If the new master executed them again, both calls would succeed, and
+     * neither pair would be exchanged.
+     */
+    @Test
+    void simultaneousExchangesWhoseRepliesAreHeldFailAndAreNotUndone() throws Exception {
+        assumeExchange();
+        useMode("strict");
+        // With these caches, an exchange needs no lookup, which the frozen mfsmaster would not answer.
+        Path cached = newMount("-o", "mfsentrycacheto=600,mfsdirentrycacheto=600,mfsattrcacheto=600");
+        List<Path> pairs = List.of(createPair(cached), createPair(cached));
+        awaitSteadyState();
+        awaitReplication();
+        List<String> entries = new ArrayList<>();
+        for (Path pair : pairs) {
+            entries.add("|MOVE(" + Files.getAttribute(pair, "unix:ino") + ",a,");
+            assertThat(isExchanged(pair)).isFalse();
+            assertThat(pair.resolve("b")).isSymbolicLink();
+        }
+        // No acknowledgement reaches the leader, so it holds the replies.
+        filter(standby, "input", "iifname != lo tcp sport 9419 drop");
+        List<Future<Boolean>> calls = new ArrayList<>();
+        cluster.lab().freeze(leader, ProcessSelector.MFSMASTER);
+        try {
+            pairs.forEach(pair -> calls.add(inBackground(() -> exchange(pair))));
+            Await.until("both requests to reach the leader", Cluster.TIMEOUT, () -> unreadBytes() >= 2 * RENAME_BYTES);
+        } finally {
+            cluster.lab().thaw(leader, ProcessSelector.MFSMASTER);
+        }
+        for (String entry : entries) {
+            Await.until(entry, Cluster.TIMEOUT, () -> leaderChangelog().contains(entry));
+        }
+        assertThat(calls).noneMatch(Future::isDone);
+        cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+        cluster.awaitLeaderAbove(epoch);
+        removeFilters(standby);
+
+        for (Future<Boolean> call : calls) {
+            assertThat(result(call)).as("whether the exchange has succeeded").isFalse();
+        }
+        assertThat(pairs).allMatch(pair -> isExchanged(second.resolve(pair.getFileName())));
+    }
+
+    /** Returns the most bytes that the leader's mfsmaster has yet to read from one client. */
+    private long unreadBytes() throws IOException, InterruptedException {
+        return cluster.on(leader, "ss", "-Htn", "state", "established", "sport", "=", ":9421")
+                .output()
+                .lines()
+                .mapToLong(line -> Long.parseLong(line.strip().split("\\s+", -1)[0]))
+                .max()
+                .orElse(0);
+    }
+
+    @Test
     @Tag("moosefs")
-    void appendOfChunksWhoseReplyWasLostFailsAndIsNotRepeated(String synchronous) throws Exception {
-        useMode(synchronous);
+    void appendOfChunksWhoseReplyWasLostFailsAndIsNotRepeated() throws Exception {
         Path source = Files.writeString(first.resolve("source"), "data");
-        Path target = Files.createFile(first.resolve("target-" + synchronous));
-        awaitLongChangelog();
+        Path target = Files.createFile(first.resolve("target"));
 
         // Not through Cluster.on, which would block all other commands of the lab.
         var command = new ProcessBuilder(cluster.lab()
@@ -90,11 +140,9 @@ class ResentRequestsLabTest extends LostReplyTests {
         assertHistoryNames("mfsappendchunks to inode " + Files.getAttribute(target, "unix:ino"));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"on", "off"})
-    void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount(String synchronous) throws Exception {
-        useMode(synchronous);
-        Path lock = Files.createFile(first.resolve("lock, 100% " + synchronous));
+    @Test
+    void unlinkWhoseReplyWasLostDoesNotRemoveTheNewFileOfAnotherMount() throws Exception {
+        Path lock = Files.createFile(first.resolve("lock, 100%"));
         Future<Boolean> removed = loseReply(UNLINK_REPLY, "|UNLINK(", () -> Files.deleteIfExists(lock));
         Path next = Files.createFile(second.resolve(lock.getFileName()));
         // The kernel revalidates a name without the directory's lock, so this lookup can precede the resent unlink.
@@ -303,18 +351,6 @@ class ResentRequestsLabTest extends LostReplyTests {
 
     private static void assumeExchange() {
         assumeTrue(Files.exists(MooseFs.selected().program("mfssupervisor")), "MooseFS 3 cannot exchange names");
-    }
-
-    /** With less than 30 s of changelog, the proxy fails these requests without comparing them with the entries. */
-    private void awaitLongChangelog() throws Exception {
-        Await.until("a changelog of over 30 s", Duration.ofSeconds(90), () -> {
-            Files.delete(Files.createTempDirectory(first, "tick")); // An idle MooseFS 3 logs little.
-            return changelog().stream()
-                            .map(entry -> entry.split("[ |]", -1)[1])
-                            .distinct()
-                            .count()
-                    > 32;
-        });
     }
 
     /** Starts a call on client1, which does not receive the reply, and waits until the standby has its entry. */

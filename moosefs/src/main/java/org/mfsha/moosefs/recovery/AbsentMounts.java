@@ -26,16 +26,6 @@ public record AbsentMounts(List<Mount> mounts) {
     /** The most bytes that {@link #encode} returns. It leaves out the mounts that do not fit. */
     public static final int MAX_BYTES = 4 << 20;
 
-    /** The kinds of changes without a reply record that a mount may resend. */
-    public record Unrecorded(boolean operations, boolean removals) {
-        /** The mount can resend only recorded changes, and harmless ones. */
-        public static final Unrecorded NONE = new Unrecorded(false, false);
-
-        Unrecorded or(Unrecorded other) {
-            return new Unrecorded(operations || other.operations, removals || other.removals);
-        }
-    }
-
     /**
      * One absent mount.
      *
@@ -49,7 +39,6 @@ public record AbsentMounts(List<Mount> mounts) {
             long session,
             Duration absentFor,
             List<RecordedChange> recorded,
-            Unrecorded unrecorded,
             boolean hasUnknownReservations,
             Set<Long> overtakenFiles) {
         /** Copies the collections. */
@@ -98,8 +87,6 @@ public record AbsentMounts(List<Mount> mounts) {
     private static void write(Mount mount, DataOutput out) throws IOException {
         out.writeLong(mount.session);
         out.writeInt(Math.clamp(mount.absentFor.toMillis(), 0, Integer.MAX_VALUE));
-        out.writeBoolean(mount.unrecorded.operations);
-        out.writeBoolean(mount.unrecorded.removals);
         out.writeInt(mount.recorded.size());
         for (RecordedChange change : mount.recorded) {
             change.writeTo(out);
@@ -114,7 +101,6 @@ public record AbsentMounts(List<Mount> mounts) {
     private static Mount readMount(DataInput in) throws IOException {
         long session = in.readLong();
         var absentFor = Duration.ofMillis(Math.max(0, in.readInt()));
-        var unrecorded = new Unrecorded(in.readBoolean(), in.readBoolean());
         List<RecordedChange> recorded = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
             recorded.add(RecordedChange.readFrom(in, session));
@@ -124,6 +110,6 @@ public record AbsentMounts(List<Mount> mounts) {
         for (int left = in.readInt(); left > 0; left--) {
             files.add(in.readLong());
         }
-        return new Mount(session, absentFor, recorded, unrecorded, hasUnknownReservations, files);
+        return new Mount(session, absentFor, recorded, hasUnknownReservations, files);
     }
 }

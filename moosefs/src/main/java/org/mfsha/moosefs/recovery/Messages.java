@@ -36,7 +36,7 @@ final class Messages {
     static final int LENGTH_HAS_CHANGED = 703;
 
     static final int OK = 0;
-    static final int EEXIST = 5;
+    static final int ENOENT = 3;
     static final int NOCHUNK = 13;
     static final int NOSPACE = 21;
     static final int EIO = 22;
@@ -74,8 +74,6 @@ final class Messages {
     private static final int TRUNCATE_UPDATE = 2;
     private static final int TRUNCATE_RESERVE = 8;
     private static final int LOOKUP_HAS_CHUNK = 0x100;
-    private static final int LOOKUP_DIRECT_MODE = 0x1000;
-    private static final int LOOKUP_APPEND_ONLY = 0x2000;
 
     /** {@code id:32 inode:32 attributes}: precedes the flags in a lookup reply to clients from 3.0.93 on. */
     private static final int LOOKUP_FLAGS_OFFSET = 8 + 36;
@@ -114,7 +112,7 @@ final class Messages {
      */
     static boolean needsWriteAccess(int type) {
         return switch (type) {
-            case WRITE_CHUNK, WRITE_CHUNK_END, APPEND_SLICE, TRUNCATE, REPAIR, SNAPSHOT, CREATE -> true;
+            case WRITE_CHUNK, WRITE_CHUNK_END, APPEND_SLICE, TRUNCATE, REPAIR, SNAPSHOT -> true;
             default -> false;
         };
     }
@@ -149,7 +147,6 @@ final class Messages {
             case READ_CHUNK, WRITE_CHUNK -> length == 13; // id:32 inode:32 index:32 flags:8
             case TRUNCATE -> length >= 25; // id:32 inode:32 flags:8 credentials length:64
             case WRITE_CHUNK_END -> length >= 24; // id:32 chunk:64 inode:32 ...
-            case CREATE -> length > 8 && length >= 21 + u8(request, 8); // id:32 parent:32 name mode:16 umask:16 ...
             case FLOCK -> length == 21;
             case POSIX_LOCK -> length == 42;
             default -> true;
@@ -334,44 +331,6 @@ final class Messages {
                 shortened
                         .putShort(flagsEnd - 2, (short) (flags & ~LOOKUP_HAS_CHUNK))
                         .array());
-    }
-
-    static byte[] createdName(Packet create) {
-        return Arrays.copyOfRange(create.payload(), 9, 9 + u8(create, 8));
-    }
-
-    /**
-     * Builds a LOOKUP for the name that a CREATE request tried to create. It has the same fields except for mode and
-     * umask.
-     */
-    static Packet lookupOf(Packet create) {
-        byte[] payload = create.payload();
-        int nameEnd = 9 + u8(create, 8);
-        return new Packet(
-                LOOKUP,
-                ByteBuffer.allocate(payload.length - 4)
-                        .put(payload, 0, nameEnd)
-                        .put(payload, nameEnd + 4, payload.length - nameEnd - 4)
-                        .array());
-    }
-
-    /**
-     * Builds the reply to a successful CREATE from a lookup reply. Returns empty unless the lookup found the given
-     * inode.
-     */
-    static Optional<Packet> createdFrom(Packet lookupReply, long inode) {
-        if (lookupReply.payload().length < LOOKUP_FLAGS_OFFSET + 2 || u32(lookupReply, 4) != inode) {
-            return Optional.empty();
-        }
-        int flags = buffer(lookupReply).getShort(LOOKUP_FLAGS_OFFSET);
-        int openFlags = ((flags & LOOKUP_DIRECT_MODE) != 0 ? 2 : 0) | ((flags & LOOKUP_APPEND_ONLY) != 0 ? 4 : 0);
-        return Optional.of(new Packet(
-                CREATE + 1,
-                ByteBuffer.allocate(LOOKUP_FLAGS_OFFSET + 1)
-                        .putInt(id(lookupReply))
-                        .put((byte) openFlags)
-                        .put(lookupReply.payload(), 4, LOOKUP_FLAGS_OFFSET - 4)
-                        .array()));
     }
 
     static Packet error(int requestType, int id, int status) {

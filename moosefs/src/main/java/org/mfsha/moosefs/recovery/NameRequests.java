@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.Effect;
+import org.mfsha.moosefs.takeover.clients.Effect.Append;
+import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
+import org.mfsha.moosefs.takeover.clients.Effect.Name;
 import org.mfsha.moosefs.wire.Packet;
 
 /**
@@ -35,11 +35,6 @@ record NameRequests(Map<Long, Long> roots) {
     private static final int RENAME_EXCHANGE = 1;
     private static final int SNAPSHOT_CAN_OVERWRITE = 1;
     private static final long MOUNT_ROOT = 1;
-
-    /** Returns whether a request can create names that it does not mention. */
-    static boolean createsTree(Packet request) {
-        return request.type() == TRASH_RECOVER || request.type() == UNDEL || request.type() == Messages.SNAPSHOT;
-    }
 
     /** Returns whether a request is {@code mfsmakesnapshot -o}. A snapshot ends with {@code mode:8 umask:16}. */
     static boolean overwrites(Packet request) {

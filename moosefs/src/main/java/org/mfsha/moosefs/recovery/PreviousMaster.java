@@ -56,7 +56,7 @@ public record PreviousMaster(
          * chunkserver is absent.
          */
         CHANGELOG_COMPLETE,
-        /** The replies to all logged changes were sent, so {@link ResentRequests} checks only late mounts. */
+        /** The replies to all logged changes were sent, so {@link Resends} checks only late mounts. */
         REPLIES_DELIVERED
     }
 

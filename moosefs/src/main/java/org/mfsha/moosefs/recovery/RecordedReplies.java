@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.Effect;
+import org.mfsha.moosefs.takeover.clients.Effect.Name;
 import org.mfsha.moosefs.takeover.clients.RecordedChange;
 import org.mfsha.moosefs.takeover.clients.RecordedChange.Repetition;
 import org.mfsha.moosefs.wire.Packet;
@@ -58,9 +58,7 @@ final class RecordedReplies {
 
         /** Returns whether an equal request can follow such a lookup. */
         boolean isRepeatableIf(boolean exists) {
-            boolean isCreation = change.effect().removes().isEmpty()
-                    && change.effect().operation().isEmpty();
-            return isCreation != exists;
+            return isCreation(change) != exists;
         }
     }
 
@@ -79,6 +77,24 @@ final class RecordedReplies {
     void replace(long session, List<RecordedChange> changes) {
         forget(session);
         add(changes);
+    }
+
+    /**
+     * Adds the changes that an earlier leader has reported for a session which may have got their replies since. An
+     * equal request may therefore be a new one, and never gets the recorded reply.
+     */
+    void addAsAmbiguous(long session, List<RecordedChange> changes) {
+        add(changes.stream()
+                .filter(change -> !isCreation(change))
+                .filter(change -> of(session).stream().noneMatch(newer -> newer.change.thread() == change.thread()))
+                .map(change -> new RecordedChange(session, change.effect(), change.reply(), Repetition.AMBIGUOUS))
+                .toList());
+    }
+
+    /** Returns whether the change only creates a name, so that a second execution destroys nothing. */
+    private static boolean isCreation(RecordedChange change) {
+        return change.effect().removes().isEmpty()
+                && change.effect().operation().isEmpty();
     }
 
     /** Returns the changes that the session may still resend, newest first. */

@@ -24,7 +24,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
  * Decides what happens to each request and reply while a promoted master recovers.
  *
  * <p>{@link RequestScheduler} lists the requests that are delayed, {@link #onReply} the replies that are retried or
- * corrected, and {@link ResentRequests}, {@link OvertakenWrites} and {@link UndoneWrites} the requests that the proxy
+ * corrected, and {@link Resends}, {@link OvertakenWrites} and {@link UndoneWrites} the requests that the proxy
  * answers itself. Everything else passes unchanged. A delayed request never delays another one. Each request gets
  * exactly one reply, and is repeated only after the master has refused it, or if it changes nothing.
  *
@@ -75,8 +75,7 @@ public final class RecoveryPolicy {
     private final ChunkRepair chunkRepair;
     private final UndoneWrites undone;
     private final RestoredReservations restored;
-    private final ResentCreates resentCreates;
-    private final ResentRequests resent;
+    private final Resends resent;
     private final ChunkLocks locks = new ChunkLocks();
     private final BufferedWrites bufferedWrites;
     private final LateMounts late;
@@ -114,13 +113,13 @@ public final class RecoveryPolicy {
         absentReaders.retainAll(inherited.readOnlySessions());
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(previous.outage(), now);
-        this.resent = new ResentRequests(inherited.changes(), sessions, now);
+        this.resent = new Resends(
+                inherited.changes(), previous.evidence().contains(Evidence.REPLIES_DELIVERED), sessions, now);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
         this.undone = new UndoneWrites(inherited, now);
         this.restored = new RestoredReservations(previous.restored());
-        this.resentCreates = new ResentCreates(inherited, sessions);
         this.scheduler = new RequestScheduler(
                 inherited,
                 sessions,
@@ -135,9 +134,6 @@ public final class RecoveryPolicy {
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
         previous.chunks().undone().forEach(undone::add);
         previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
-        if (previous.evidence().contains(Evidence.REPLIES_DELIVERED)) {
-            resent.repliesDelivered();
-        }
         this.late = new LateMounts(previous, sessions, bufferedWrites, now);
         previous.absent().mounts().forEach(mount -> inherit(mount, previous, now));
     }
@@ -149,11 +145,7 @@ public final class RecoveryPolicy {
         if (!previous.carriedOver().contains(session) || mount.hasUnknownReservations()) {
             mount.overtakenFiles().forEach(inode -> scheduler.overtaken.overtake(session, inode));
         }
-        if (previous.isStillAbsent(session)) {
-            resent.inherit(mount);
-        } else {
-            resent.inheritKinds(mount);
-        }
+        resent.inherit(session, mount.recorded(), previous.isStillAbsent(session));
     }
 
     /**
@@ -174,7 +166,6 @@ public final class RecoveryPolicy {
                     session,
                     Duration.ofNanos(sessions.backoff(session, now)),
                     resent.recordedOf(session),
-                    resent.unrecordedOf(session),
                     late.hasUnknownReservations(session, now),
                     files));
         }
@@ -214,7 +205,6 @@ public final class RecoveryPolicy {
     public void bypassed(long session) {
         late.remove(session);
         resent.forget(session);
-        resent.othersAreDirect();
     }
 
     /** Like {@link #bypassed}, for all sessions that have no connection through the proxy. */
@@ -225,7 +215,7 @@ public final class RecoveryPolicy {
     }
 
     /**
-     * Returns the requests that {@link ResentRequests} has failed so far, and the sessions that it could not check
+     * Returns the requests that {@link Resends} has failed so far, and the sessions that it could not check
      * because they did not reconnect.
      */
     public ResendReport resendReport(long now) {
@@ -275,7 +265,7 @@ public final class RecoveryPolicy {
             resent.forget(session);
         }
         sessions.reconnected(session, now);
-        resent.reconnected(client, now);
+        resent.resumed(client, now);
         if (client.isSupportedVersion() && !handingOver) {
             client.refresh.invalidate(missedInvalidations.of(session), now);
         }
@@ -298,7 +288,6 @@ public final class RecoveryPolicy {
      */
     public void close(Client client, long now) {
         long session = client.session();
-        client.isolate(() -> resent.closed(client));
         if (connectionsBySession.getOrDefault(session, 0) == 1
                 && sessions.isConnected(session)
                 && (sessions.isCatchingUp(session, now) || bufferedWrites.hasWritesOf(session))) {
@@ -309,6 +298,7 @@ public final class RecoveryPolicy {
 
     private void remove(Client client, long now) {
         clients.remove(client);
+        resent.remove(client);
         connectionsBySession.computeIfPresent(client.session(), (_, count) -> count > 1 ? count - 1 : null);
         client.requests().forEach(request -> client.isolate(() -> forget(request, now)));
         Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
@@ -512,14 +502,14 @@ public final class RecoveryPolicy {
     }
 
     private boolean isAwaited(long session) {
-        return inherited.readers().contains(session) || resent.isSender(session);
+        return inherited.readers().contains(session) || resent.senders().contains(session);
     }
 
     private Stream<Long> awaitedSessions() {
         // The proxy does not wait for a mount without open files to reconnect. If it has reconnected, the proxy does
-        // wait for its resent requests, because one of them may be a removal.
+        // wait for its resent requests, because one of them may have to fail.
         Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
-        Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders(), resumed)
+        Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
                 .filter(session -> !isReadOnly(session));
         return Stream.concat(writers, absentReaders.stream());
@@ -572,7 +562,6 @@ public final class RecoveryPolicy {
         clients.forEach(client -> client.isLate = client.recovering);
         scheduler.othersAreDirect();
         restored.othersAreDirect();
-        resent.othersAreDirect();
     }
 
     /**
@@ -595,7 +584,6 @@ public final class RecoveryPolicy {
     /** Returns false if the request is in the master, and any reply to it may go to the client unchanged. */
     private boolean needsProxy(Request request) {
         return !request.isInFlight()
-                || resentCreates.isVerifying(request)
                 || chunkRepair.isQuerying(request)
                 || scheduler.needsNewLock(request)
                 || (request.slot.isPresent() && !request.attempts.isFinal());
@@ -607,7 +595,6 @@ public final class RecoveryPolicy {
                 .filter(request -> !request.isInFlight())
                 .forEach(request -> request.send(request.packet));
         late.remove(client.session());
-        resent.handedOver(client);
         remove(client, now);
         client.endpoint.handOver();
     }
@@ -637,9 +624,9 @@ public final class RecoveryPolicy {
         return registeredTotal;
     }
 
-    /** Returns the number of resent CREATE requests whose error was replaced by the result of their first execution. */
+    /** Returns the number of resent CREATE requests that got their recorded reply. */
     public int resolvedCreates() {
-        return resentCreates.resolved() + resent.replayedCreates();
+        return resent.replayedCreates();
     }
 
     /** Returns the number of resent requests of any type that got the reply which the previous master had recorded. */
@@ -720,9 +707,7 @@ public final class RecoveryPolicy {
         if (request.truncates()) {
             missedInvalidations.truncated(request, reply);
         }
-        if (resentCreates.isVerifying(request)) {
-            deliver(request, resentCreates.finish(request, reply));
-        } else if (chunkRepair.isQuerying(request)) {
+        if (chunkRepair.isQuerying(request)) {
             chunkRepair.onReply(request, reply);
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
@@ -742,7 +727,7 @@ public final class RecoveryPolicy {
             scheduler.requeue(request);
         } else if (request.type == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
-        } else if (request.type != Messages.CREATE || !resentCreates.startsVerifying(request, reply)) {
+        } else {
             deliver(request, reply);
         }
     }
@@ -856,7 +841,6 @@ public final class RecoveryPolicy {
         request.client.remove(request);
         scheduler.remove(request);
         chunkRepair.remove(request);
-        resentCreates.remove(request);
         request.slot.ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);

@@ -65,7 +65,7 @@ final class RequestScheduler {
     private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
     private final MissedInvalidations invalidations;
-    private final ResentRequests resent;
+    private final Resends resent;
     private final ChunkRepair chunkRepair;
     private final Set<Request> delayed = new LinkedHashSet<>();
 
@@ -93,7 +93,7 @@ final class RequestScheduler {
             ChunkLocks locks,
             BufferedWrites bufferedWrites,
             MissedInvalidations invalidations,
-            ResentRequests resent,
+            Resends resent,
             ChunkRepair chunkRepair,
             long now) {
         this.inherited = inherited;
@@ -208,10 +208,10 @@ final class RequestScheduler {
                 Messages.reservesAppend(request.packet)
                         ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
-            case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delaysLookup(request, now);
+            case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delays(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> admitsSnapshot(now);
             // Reports a full file system until the space of all chunkservers has been added up.
-            case Messages.STATFS -> registration.spaceKnown() && !resent.delaysStatfs(request, now);
+            case Messages.STATFS -> registration.spaceKnown() && !resent.delays(request, now);
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
             case Messages.REPAIR -> registration.finished();
             case Messages.CHECK -> registration.finished() || hasAllCopies() || now - startedAt >= CHECK_TIMEOUT;

@@ -6,8 +6,8 @@ import java.util.List;
  * The outcome of the protection against resent requests. Immutable.
  *
  * @param failed the requests that the proxy failed with {@code EIO}, oldest first; at most 1,000
- * @param absentSessions the sessions that may resend an exchange or {@code mfsappendchunks}, but did not reconnect in
- *     time; in ascending order
+ * @param absentSessions the sessions that may resend a recorded exchange or {@code mfsappendchunks}, but did not
+ *     reconnect in time; in ascending order
  */
 public record ResendReport(List<Failure> failed, List<Long> absentSessions) {
     /** Nothing to report. */

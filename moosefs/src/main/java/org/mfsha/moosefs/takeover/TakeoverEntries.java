@@ -18,6 +18,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.files.ParsedEntry;
+import org.mfsha.moosefs.takeover.clients.ChangeHistory;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenFile;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
@@ -25,9 +26,8 @@ import org.mfsha.moosefs.takeover.clients.MountTracker;
 import org.mfsha.moosefs.takeover.clients.OpenInodes;
 import org.mfsha.moosefs.takeover.clients.PresumedOpens;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
-import org.mfsha.moosefs.takeover.clients.RecentChangeTracker;
-import org.mfsha.moosefs.takeover.clients.RecentCreations;
 import org.mfsha.moosefs.takeover.clients.SessionTracker;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkLock;
 import org.mfsha.moosefs.takeover.commands.ChunkLockTracker;
 import org.mfsha.moosefs.takeover.commands.ChunkOperation;
@@ -91,8 +91,7 @@ public final class TakeoverEntries implements AutoCloseable {
     private final MountTracker mounts;
     private final FreeInodeTracker freeInodes;
     private final RealSizeTracker realSizes;
-    private final RecentCreations creations = new RecentCreations();
-    private final RecentChangeTracker changes = new RecentChangeTracker();
+    private final ChangeHistory changes = new ChangeHistory();
     private final PresumedOpens presumedOpens = new PresumedOpens();
 
     /** An array, because iterating over a list took a tenth of the time for each entry. */
@@ -123,7 +122,6 @@ public final class TakeoverEntries implements AutoCloseable {
             mounts,
             freeInodes,
             realSizes,
-            creations,
             changes,
             presumedOpens
         };
@@ -382,6 +380,8 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         // A lost entry may have undone a recorded change, and its mount may have seen that.
         Map<Long, ReplyRecord> records = lost.mayHaveReachedClients() ? Map.of() : replyRecords;
+        UnansweredChanges unanswered =
+                lost.mayHaveReachedClients() ? ChangeHistory.none(sessions) : changes.unanswered(sessions, records);
         Set<OpenFile> presumed = lost.mayExist() ? presumedOpens(records) : Set.of();
         presumed.forEach(file -> texts.add(seconds + "|" + ACQUIRE.format(file.session(), file.inode())));
         List<ChangelogEntry> entries = new ArrayList<>(texts.size());
@@ -391,7 +391,7 @@ public final class TakeoverEntries implements AutoCloseable {
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
         var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds));
-        return new Plan(entries, inherited(writes, records, seconds).withPresumed(presumed), safe, previous);
+        return new Plan(entries, inherited(writes, unanswered, seconds).withPresumed(presumed), safe, previous);
     }
 
     /** Returns none unless all open files are known, because opening one twice would abort the replay. */
@@ -426,7 +426,7 @@ public final class TakeoverEntries implements AutoCloseable {
                 grantedSeconds);
     }
 
-    private InheritedState inherited(List<OpenWrite> writes, Map<Long, ReplyRecord> records, long nowSeconds) {
+    private InheritedState inherited(List<OpenWrite> writes, UnansweredChanges unanswered, long nowSeconds) {
         OpenInodes open = locks.openInodes();
         List<InheritedState.RecentWrite> recent = new ArrayList<>(locks.recentWrites(lastSeconds));
         Set<Long> undone = undoneChunks();
@@ -442,8 +442,7 @@ public final class TakeoverEntries implements AutoCloseable {
                         recent,
                         awaited,
                         exact ? open : open.withUnknownFiles(),
-                        creations.inodes(sessions),
-                        changes.changes(sessions, records),
+                        unanswered,
                         locks.sleepingWrites(lastSeconds))
                 .withSessionDetails(sessions.readOnly(), sessions.newest(), sessions.absentAfter())
                 .withRoster(sessions.roster(lastSeconds));

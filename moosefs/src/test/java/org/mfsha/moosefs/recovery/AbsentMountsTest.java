@@ -19,17 +19,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.mfsha.moosefs.recovery.AbsentMounts.Unrecorded;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.takeover.clients.Effect;
+import org.mfsha.moosefs.takeover.clients.Effect.Append;
+import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
+import org.mfsha.moosefs.takeover.clients.Effect.Name;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.Roster;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
 import org.mfsha.moosefs.takeover.clients.RecordedChange;
 import org.mfsha.moosefs.takeover.clients.RecordedChange.Repetition;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests the encoding of {@link AbsentMounts}, and its use by the next leader. */
@@ -41,13 +40,13 @@ final class AbsentMountsTest {
     private static AbsentMounts.Mount mount(Effect effect, Set<Long> overtaken) {
         var change = new RecordedChange(1, effect, status(UNLINK, 1, 0), Repetition.RESENT);
         return new AbsentMounts.Mount(
-                1, Duration.ofSeconds(40), List.of(change), new Unrecorded(true, false), true, overtaken);
+                1, Duration.ofSeconds(40), List.of(change), true, overtaken);
     }
 
     private static Scenario takeOver(Set<Long> disconnected) {
-        var changes = new RecentChanges(Set.of(), true, Set.of(), Map.of(), (_, _) -> false, Map.of(1L, 1L), List.of());
+        var changes = new UnansweredChanges(List.of(), Set.of(), Map.of(1L, 1L));
         var inherited =
-                new InheritedState(List.of(), List.of(), Set.of(1L), (_, _) -> true, Map.of(), changes, Map.of());
+                new InheritedState(List.of(), List.of(), Set.of(1L), (_, _) -> true, changes, Map.of());
         var scenario = new Scenario(inherited.withRoster(new Roster(Set.of(1L), disconnected)), true, Duration.ZERO);
         scenario.restartWithAbsent(REMOVER);
         return scenario;
@@ -117,6 +116,14 @@ final class AbsentMountsTest {
     @Test
     void failsTheRemovalOfAMountThatHadReturnedBeforeTheTakeover() {
         assertAnswered(takeOver(Set.of()), onName(UNLINK, 1, "a"), Messages.EIO);
+    }
+
+    @Test
+    void executesOtherRemovalsOfAMountThatHadReturnedBeforeTheTakeover() {
+        Mount mount = takeOver(Set.of()).reconnect(1);
+
+        mount.assertForwarded(onName(UNLINK, 1, "b"));
+        mount.assertForwarded(onName(UNLINK, 2, "a"));
     }
 
     /** A switchover during a recovery counts a mount that had left before the first takeover as carried over. */

@@ -167,7 +167,7 @@ final class AppendReservationTest {
 
     @Test
     void waitsForMaximumClientRetryDelayAfterLongOutage() {
-        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, Map.of()), true, Duration.ofMinutes(5));
+        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS), true, Duration.ofMinutes(5));
         scenario.reconnect(1);
         Mount appender = scenario.reconnect(2);
         appender.assertDelayed(reserve(1, FILE));
@@ -316,7 +316,7 @@ final class AppendReservationTest {
 
     @Test
     void reportsAnAppendAfterTheTimeoutForTheOwnerOfAChunkLock() {
-        var inherited = Scenario.inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, false));
+        var inherited = Scenario.inherited(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
         var scenario = new Scenario(inherited, false, Duration.ZERO);
         scenario.reconnect(1);
         scenario.reconnect(2).assertDelayed(reserve(1, FILE));
@@ -383,7 +383,7 @@ final class AppendReservationTest {
 
     @Test
     void passesTheBackoffOfAnUnansweredResentWriteToTheSuccessor() {
-        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, Map.of()), true, Duration.ofSeconds(5));
+        var scenario = new Scenario(inherited(OPEN_IN_BOTH_SESSIONS), true, Duration.ofSeconds(5));
         scenario.reconnect(2);
         Mount writer = scenario.reconnect(1);
         writer.assertForwarded(write(1, FILE));

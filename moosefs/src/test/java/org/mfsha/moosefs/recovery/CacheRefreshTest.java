@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
 
@@ -73,7 +73,7 @@ final class CacheRefreshTest {
                 .mapToObj(index -> new RecentWrite(CHUNK + index, FILE, index))
                 .toList();
         var inherited = new InheritedState(
-                List.of(), recent, Set.of(1L), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
+                List.of(), recent, Set.of(1L), (_, _) -> true, UnansweredChanges.NONE, Map.of());
         scenario = new Scenario(inherited, true, Duration.ZERO);
         return scenario.new Mount(1);
     }

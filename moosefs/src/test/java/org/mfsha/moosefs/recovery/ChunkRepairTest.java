@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests how {@link RecoveryPolicy} handles a chunk whose version increase was interrupted by the takeover. */
@@ -33,8 +33,7 @@ final class ChunkRepairTest {
                     List.of(new RecentWrite(CHUNK, FILE, 0)),
                     Set.of(),
                     (_, _) -> false,
-                    Map.of(),
-                    RecentChanges.NONE,
+                    UnansweredChanges.NONE,
                     Map.of()),
             true,
             Duration.ZERO);

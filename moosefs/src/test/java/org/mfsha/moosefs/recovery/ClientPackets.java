@@ -151,10 +151,6 @@ final class ClientPackets {
         return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
     }
 
-    static Packet createReply(int id, int openFlags, int inode) {
-        return packet(483, attributes(buffer().putInt(id).put((byte) openFlags).putInt(inode)));
-    }
-
     /** Builds the proxy's invalidation of one chunk: it has an id that does not exist, no version and no length. */
     static Packet invalidation(int inode, int index) {
         return packet(702, invalidationOf(inode, index));

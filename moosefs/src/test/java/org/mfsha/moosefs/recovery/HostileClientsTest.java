@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.testing.StepCounter;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;
@@ -145,7 +145,7 @@ final class HostileClientsTest {
 
     @Test
     void tracksALimitedNumberOfBufferedWritesAndReportsTheOthersAsAtRisk() {
-        var writes = new BufferedWrites(Scenario.inherited(Map.of(), Map.of()), 0);
+        var writes = new BufferedWrites(Scenario.inherited(Map.of()), 0);
         IntStream.range(0, 100_000).forEach(index -> writes.requested(1, new Slot(1, index), true, 0));
 
         writes.requested(2, new Slot(2, 0), true, 0);
@@ -184,7 +184,7 @@ final class HostileClientsTest {
     void mountThatIsRecoveredDuringTheHandoverDoesNotProlongIt(boolean arrivesLater) {
         var scenario = new Scenario(
                 new InheritedState(
-                        List.of(), List.of(), Set.of(1L), (_, _) -> false, Map.of(), RecentChanges.NONE, Map.of()),
+                        List.of(), List.of(), Set.of(1L), (_, _) -> false, UnansweredChanges.NONE, Map.of()),
                 true,
                 Duration.ZERO);
         if (arrivesLater) {
@@ -207,7 +207,7 @@ final class HostileClientsTest {
     private static Scenario withAllFilesOpen(int sessions, OpenWrite... writes) {
         Set<Long> ids = LongStream.rangeClosed(1, sessions).boxed().collect(Collectors.toSet());
         var inherited = new InheritedState(
-                List.of(writes), List.of(), ids, (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
+                List.of(writes), List.of(), ids, (_, _) -> true, UnansweredChanges.NONE, Map.of());
         return new Scenario(inherited, true, Duration.ZERO);
     }
 

@@ -273,7 +273,7 @@ final class InheritedLocksTest {
     @ValueSource(booleans = {false, true})
     void keepsALockThatCannotBeFencedOrWhoseOwnerMayBeStalledUntilItsWriteIsAborted(boolean shared) {
         var lossy = new Scenario(
-                inherited(OPEN_IN_BOTH_SESSIONS, Map.of(), openWrite(CHUNK, FILE, shared)), false, Duration.ZERO);
+                inherited(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, shared)), false, Duration.ZERO);
         lossy.registration(shared ? FINISHED : Scenario.CHUNKSERVER_ABSENT);
         Mount connected = lossy.reconnect(1);
         if (shared) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 
 /** Tests when the list of recent writes counts as incomplete, and which mounts then get a complete invalidation. */
 final class MissedInvalidationsTest {
@@ -25,7 +25,7 @@ final class MissedInvalidationsTest {
                 .mapToObj(index -> new RecentWrite(CHUNK + index, FILE + 1, index))
                 .toList();
         var openers = new Scenario.Openers(OPEN_IN_BOTH_SESSIONS);
-        return new InheritedState(List.of(), recent, Set.of(1L, 2L), openers, Map.of(), RecentChanges.NONE, Map.of());
+        return new InheritedState(List.of(), recent, Set.of(1L, 2L), openers, UnansweredChanges.NONE, Map.of());
     }
 
     private static MissedInvalidations afterWriteTo(boolean writerHasFileOpen, Set<Long> openers) {
@@ -34,8 +34,7 @@ final class MissedInvalidationsTest {
                 List.of(new RecentWrite(CHUNK, FILE, 0, writerHasFileOpen)),
                 Set.of(1L, 2L),
                 new Scenario.Openers(Map.of((long) FILE, openers)),
-                Map.of(),
-                RecentChanges.NONE,
+                UnansweredChanges.NONE,
                 Map.of()));
     }
 

@@ -12,7 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 
 class ProxyMemoryTest {
     @Test
@@ -54,7 +54,7 @@ class ProxyMemoryTest {
                 .map(chunk -> new OpenWrite(chunk, 0, 0, true, false, 0, timeout, timeout, 0))
                 .toList();
         var inherited = new InheritedState(
-                writes, List.of(), Set.copyOf(ids), (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of());
+                writes, List.of(), Set.copyOf(ids), (_, _) -> true, UnansweredChanges.NONE, Map.of());
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = threads.getCurrentThreadAllocatedBytes();
 
@@ -67,7 +67,7 @@ class ProxyMemoryTest {
     @Test
     void limitsTheOvertakenFilesOfAbsentMounts() {
         var overtaken = new OvertakenWrites(
-                Scenario.inherited(Map.of(), Map.of()), new Sessions(Duration.ZERO, 0), new ChunkLocks(), 0);
+                Scenario.inherited(Map.of()), new Sessions(Duration.ZERO, 0), new ChunkLocks(), 0);
 
         LongStream.range(0, 70_000).forEach(inode -> overtaken.overtake(1, inode));
 

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -339,6 +340,38 @@ final class RecordedRepliesTest {
 
         receiveLastReply(1);
         takeOver().reconnect(1).assertForwarded(request);
+    }
+
+    @ParameterizedTest
+    @MethodSource("operations")
+    void operationWithoutARecordFailsUnlessAcknowledgedEntriesMayBeLost(Packet request, String entry)
+            throws IOException {
+        log(entry);
+
+        assertFails(takeOver().reconnect(2), request, Messages.EIO);
+        takeOver(LostTail.UNBOUNDED).reconnect(2).assertForwarded(request);
+    }
+
+    @ParameterizedTest
+    @MethodSource("changes")
+    void forwardsChangeOfANameThatHasNoRecord(Packet request, String entry) throws IOException {
+        log(entry);
+        Mount mount = takeOver().reconnect(1);
+
+        mount.assertForwarded(lookup(2, "a"));
+        mount.assertForwarded(request);
+    }
+
+    @Test
+    void reportsAbsentSenderOfARecordedExchange() throws IOException {
+        execute(2, rename(1, "a", "b", 1), "MOVE(9,a,9,b,1):0");
+        Scenario scenario = takeOver();
+        scenario.advance(14_000);
+        assertThat(scenario.policy.resendReport(scenario.now)).isEqualTo(ResendReport.NONE);
+
+        scenario.advance(1_000);
+
+        assertThat(scenario.policy.resendReport(scenario.now)).isEqualTo(new ResendReport(List.of(), List.of(2L)));
     }
 
     @Test

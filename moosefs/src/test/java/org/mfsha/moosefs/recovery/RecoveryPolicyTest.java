@@ -3,7 +3,6 @@ package org.mfsha.moosefs.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mfsha.moosefs.recovery.ClientPackets.chunkLocationReply;
-import static org.mfsha.moosefs.recovery.ClientPackets.createReply;
 import static org.mfsha.moosefs.recovery.ClientPackets.invalidation;
 import static org.mfsha.moosefs.recovery.ClientPackets.lookup;
 import static org.mfsha.moosefs.recovery.ClientPackets.lookupReply;
@@ -23,7 +22,6 @@ import static org.mfsha.moosefs.recovery.Scenario.CONNECTED;
 import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 import static org.mfsha.moosefs.recovery.Scenario.NO_CHUNKSERVER;
 import static org.mfsha.moosefs.recovery.Scenario.REGISTERING;
-import static org.mfsha.moosefs.recovery.Scenario.inherited;
 
 import java.time.Duration;
 import java.util.List;
@@ -36,15 +34,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
-import org.mfsha.moosefs.takeover.clients.InheritedState.Creation;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
- * Tests how {@link RecoveryPolicy} handles unregistered and contended chunks, client caches, resent CREATE requests and
- * unusual input.
+ * Tests how {@link RecoveryPolicy} handles unregistered and contended chunks, client caches and unusual input.
  */
 final class RecoveryPolicyTest {
     @Nested
@@ -308,8 +304,7 @@ final class RecoveryPolicyTest {
                             recent,
                             Set.of(1L),
                             (_, inode) -> inode == FILE,
-                            Map.of(),
-                            RecentChanges.NONE,
+                            UnansweredChanges.NONE,
                             Map.of()),
                     true,
                     Duration.ZERO);
@@ -342,65 +337,6 @@ final class RecoveryPolicyTest {
             scenario.advance(0);
 
             mount.assertMasterReceived(truncate(1, FILE, 0, 0));
-        }
-    }
-
-    @Nested
-    final class ResentCreates {
-        final Scenario scenario = new Scenario(
-                inherited(Map.of(), Map.of(new Creation(1, 1, "new"), 9L, new Creation(1, 4, "moved"), 8L)),
-                true,
-                Duration.ZERO);
-        final Mount creator = scenario.reconnect(1);
-        final Packet exists = status(482, 1, 5);
-
-        private void createFailsAndIsLookedUp() {
-            creator.assertForwarded(ClientPackets.create(1, "new"));
-            creator.masterSends(exists);
-            creator.assertMasterReceived(lookup(1, "new"));
-        }
-
-        @Test
-        void returnsExistingFileToItsCreatorOnlyOnce() {
-            createFailsAndIsLookedUp();
-            creator.masterSends(lookupReply(1, 9, 0x10ff));
-            creator.assertClientReceived(createReply(1, 2, 9));
-
-            createFailsAndIsLookedUp();
-            creator.masterSends(lookupReply(1, 9, 0x10ff));
-            creator.assertClientReceived(exists);
-            assertThat(scenario.policy.resolvedCreates()).isOne();
-        }
-
-        @Test
-        void deliversExistsErrorToSessionThatDidNotCreateTheFile() {
-            Mount otherSession = scenario.reconnect(2);
-            otherSession.assertForwarded(ClientPackets.create(1, "new"));
-            otherSession.assertDelivered(exists);
-        }
-
-        @Test
-        void deliversExistsErrorWhenSessionCreatedTheNameInAnotherDirectory() {
-            creator.assertForwarded(ClientPackets.create(1, "moved"));
-            creator.assertDelivered(exists);
-        }
-
-        @Test
-        void deliversExistsErrorWhenLookupFindsDifferentFileOrNoFile() {
-            createFailsAndIsLookedUp();
-            creator.masterSends(lookupReply(1, 10, 0xff));
-            creator.assertClientReceived(exists);
-
-            createFailsAndIsLookedUp();
-            creator.masterSends(status(406, 1, 3));
-            creator.assertClientReceived(exists);
-        }
-
-        @Test
-        void deliversExistsErrorWhenRequestArrivesTooLateToBeResent() {
-            scenario.advance(700);
-            creator.assertForwarded(ClientPackets.create(1, "new"));
-            creator.assertDelivered(exists);
         }
     }
 

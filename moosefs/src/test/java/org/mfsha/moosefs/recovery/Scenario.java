@@ -14,10 +14,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
-import org.mfsha.moosefs.takeover.clients.InheritedState.Creation;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.AppendReservations.Reserved;
 import org.mfsha.moosefs.wire.MooseVersion;
@@ -52,7 +51,7 @@ final class Scenario {
 
     /** @param openers the sessions that have each inode open */
     Scenario(Map<Long, Set<Long>> openers, OpenWrite... writes) {
-        this(inherited(openers, Map.of(), writes), true, Duration.ofMillis(600));
+        this(inherited(openers, writes), true, Duration.ofMillis(600));
     }
 
     Scenario(InheritedState inherited, boolean changelogComplete, Duration outage) {
@@ -101,10 +100,10 @@ final class Scenario {
         restart();
     }
 
-    static InheritedState inherited(Map<Long, Set<Long>> openers, Map<Creation, Long> creations, OpenWrite... writes) {
+    static InheritedState inherited(Map<Long, Set<Long>> openers, OpenWrite... writes) {
         Set<Long> sessions = openers.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
         return new InheritedState(
-                List.of(writes), List.of(), sessions, new Openers(openers), creations, RecentChanges.NONE, Map.of());
+                List.of(writes), List.of(), sessions, new Openers(openers), UnansweredChanges.NONE, Map.of());
     }
 
     record Openers(Map<Long, Set<Long>> byInode) implements InheritedState.OpenFiles {

@@ -18,7 +18,7 @@ import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.InheritedState.RecentWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.Packet;
 
 /** Tests when {@link RecoveryPolicy} erases a chunk that was logged, but that no chunkserver has created. */
@@ -56,7 +56,7 @@ final class UncreatedChunkTest {
                 .toList();
         var recent = List.of(new RecentWrite(CHUNK, FILE, 0));
         scenario = new Scenario(
-                new InheritedState(writes, recent, openers, (_, _) -> true, Map.of(), RecentChanges.NONE, Map.of()),
+                new InheritedState(writes, recent, openers, (_, _) -> true, UnansweredChanges.NONE, Map.of()),
                 changelogComplete,
                 Duration.ZERO);
         scenario.registration(Scenario.FINISHED);

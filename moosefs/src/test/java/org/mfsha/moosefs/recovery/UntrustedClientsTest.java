@@ -9,9 +9,7 @@ import static org.mfsha.moosefs.recovery.ClientPackets.writeEnd;
 import static org.mfsha.moosefs.recovery.Scenario.FINISHED;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -20,9 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
-import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /** Tests that no client delays others beyond what its export permits, or keeps a recovery from ending. */
@@ -33,7 +29,7 @@ final class UntrustedClientsTest {
 
     private static Scenario withBothOpeners(OpenWrite... writes) {
         return new Scenario(
-                Scenario.inherited(Map.of((long) FILE, Set.of(WRITER, READER)), Map.of(), writes)
+                Scenario.inherited(Map.of((long) FILE, Set.of(WRITER, READER)), writes)
                         .withSessionDetails(Set.of(READER), READER, Map.of()),
                 true,
                 Duration.ofMillis(600));
@@ -48,23 +44,6 @@ final class UntrustedClientsTest {
         reader.assertForwarded(writeEnd(3, FILE, 70));
 
         scenario.reconnect(WRITER).assertForwarded(write(1, FILE));
-    }
-
-    @Test
-    void creationThatTheMasterWillRefuseDoesNotMakeAResentRemovalFail() {
-        var removals = Map.of(new RecentChanges.Name(1, "file"), OptionalLong.empty());
-        var changes = new RecentChanges(
-                Set.of(), true, Set.of(), removals, (_, _) -> false, Map.of(WRITER, 1L, READER, 1L), List.of());
-        var inherited =
-                new InheritedState(List.of(), List.of(), Set.of(), (_, _) -> false, Map.of(), changes, Map.of());
-        var scenario = new Scenario(
-                inherited.withSessionDetails(Set.of(READER), READER, Map.of()), true, Duration.ofMillis(600));
-        scenario.reconnect(READER).assertForwarded(ClientPackets.create(1, "file"));
-        Mount writer = scenario.reconnect(WRITER);
-
-        writer.clientSends(ClientPackets.onName(420, 1, "file"));
-
-        writer.assertClientReceived(ClientPackets.status(420, 1, 3)); // ENOENT, and not EIO
     }
 
     /** A client can choose an old format of the reply, whose flags are elsewhere. */
@@ -119,7 +98,7 @@ final class UntrustedClientsTest {
         Set<Long> readers =
                 LongStream.rangeClosed(1, Sessions.MAX_SESSIONS).boxed().collect(Collectors.toSet());
         var scenario = new Scenario(
-                Scenario.inherited(Map.of(), Map.of()).withSessionDetails(readers, Sessions.MAX_SESSIONS, Map.of()),
+                Scenario.inherited(Map.of()).withSessionDetails(readers, Sessions.MAX_SESSIONS, Map.of()),
                 true,
                 Duration.ofMillis(600));
         scenario.registration(FINISHED);

@@ -8,7 +8,8 @@ import org.mfsha.moosefs.wire.Packet;
 /**
  * A name that one mount creates whenever it is missing, and that another mount removes. A third process on that mount
  * calls {@code stat}, whose lookup the kernel sends even while a removal waits for its reply. It sometimes opens the
- * file as well, which only libmfsio can do at that time. There are no reply records, as after a leader of 0.5.0.
+ * file as well, which only libmfsio can do at that time. There are no reply records, so the proxy must pass
+ * every request on, as plain MooseFS would execute it.
  */
 final class Inbox {
     static final String NAME = "n";
@@ -18,11 +19,6 @@ final class Inbox {
     private final Mount producer;
     private final Mount consumer;
     private final long thinkTime;
-
-    /** The file that the consumer's current request has removed; 0 if no master has executed it. */
-    private int removed;
-
-    private long snapshotsAtRemoval;
 
     Inbox(Simulation simulation, Mount producer, Mount consumer) {
         this.simulation = simulation;
@@ -75,34 +71,16 @@ final class Inbox {
     }
 
     private void remove() {
-        Master master = simulation.master();
-        removed = 0;
         consumer.callInAnyThread(Wire.UNLINK, name().root(), reply -> {
             simulation.count("removals");
             simulation.ledger.require(
-                    !master.equals(simulation.master())
-                            || master.hasHeldReplies() // That extends the time for resends after the lookup.
-                            || reply.filter(found -> Wire.status(found) == Wire.EIO)
+                    reply.filter(found -> Wire.status(found) == Wire.EIO)
                                     .isEmpty(),
                     Invariant.NO_ERROR,
                     0,
-                    () -> consumer + " gets EIO for a removal that it has sent only once");
+                    () -> consumer + " gets EIO for a removal without a reply record");
             later(consumer, this::consume);
         });
     }
 
-    /** Checks a removal before the master executes it. */
-    void removing(int inode) {
-        // See docs/design/recovery.md. With asynchronous replication, the changelog may lack the removal.
-        long snapshots = simulation.counters.getOrDefault("snapshots", 0L);
-        boolean excused = !simulation.settings.synchronous() || snapshots > snapshotsAtRemoval;
-        snapshotsAtRemoval = snapshots;
-        simulation.ledger.require(
-                removed == 0 || removed == inode || excused,
-                Invariant.NO_REPEATED_REMOVAL,
-                0,
-                () -> "one request of " + consumer + " removes the inodes " + removed + " and " + inode);
-        removed = inode;
-        events.trace(0, () -> "mfsmaster removes inode " + inode);
-    }
 }

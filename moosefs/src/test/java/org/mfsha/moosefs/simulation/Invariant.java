@@ -22,7 +22,7 @@ enum Invariant {
     SNAPSHOTS_DO_NOT_CHANGE,
     /** Each request gets one reply, also across the handover, and no mount gets a reply for the proxy. */
     ONE_REPLY,
-    /** A resent removal does not remove a file that another mount has created since. */
+    /** A resent removal with a reply record does not remove a file that another mount has created since. */
     NO_REPEATED_REMOVAL,
     /** A change of a name succeeds only if that very request was executed. */
     NO_FALSE_SUCCESS,

@@ -214,7 +214,6 @@ final class Master {
             refuse(request, 0, Wire.ENOENT);
             return;
         }
-        simulation.inbox.orElseThrow().removing(metadata.inbox);
         log(0, "UNLINK(1," + Inbox.NAME + "):" + metadata.inbox, state -> state.inbox = 0);
         reply(request, new Wire().u8(Wire.OK));
     }

@@ -34,10 +34,6 @@ final class RecoveryVariantsTest {
             RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 55
             # A mount that has left is not reported.
             Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 208
-            # A resent removal fails.
-            ResentRequests, removalStatus, mayBeForeign, false, NO_REPEATED_REMOVAL, -1388
-            # A new removal does not.
-            ResentRequests, wouldFailChange, isResending, false, NO_ERROR, 20
             # A resent change gets its recorded reply.
             RecordedReplies, onRequest, isEqual, false, ORIGINAL_RESULT, 35
             # Without that, a resent rmdir removes the next holder's lock.

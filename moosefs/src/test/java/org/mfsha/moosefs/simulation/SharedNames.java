@@ -169,9 +169,7 @@ final class SharedNames {
         events.trace(0, () -> result);
         require(status != Wire.OK || executions > 0, Invariant.NO_FALSE_SUCCESS, result);
         boolean exact = status == Wire.OK ? executions == 1 : executions == 0 && status != Wire.EIO;
-        // A long wait for the standby extends the time for resends, which matters only without records.
-        boolean guessed = recordsLost && simulation.master().hasHeldReplies();
-        require(exact || call.ambiguous || call.unprotected || guessed, Invariant.ORIGINAL_RESULT, result);
+        require(exact || call.ambiguous || call.unprotected, Invariant.ORIGINAL_RESULT, result);
         if (!first.equals(simulation.master())) {
             String cause = call.unprotected ? "unprotected" : "ambiguous";
             simulation.count("resent changes, " + (exact ? "exact" : cause));

@@ -1,6 +1,5 @@
 package org.mfsha.moosefs.takeover;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -294,40 +293,6 @@ class TakeoverEntriesTest {
 
         assertThat(planWithProxy(planner).inherited().recentWrites())
                 .containsExactly(new InheritedState.RecentWrite(71, 5, 0, writerHasFileOpen));
-    }
-
-    @Test
-    void attributesCreationOnlyToTheSessionThatAcquiresItInTheNextEntry() throws Exception {
-        InheritedState inherited = planWithProxy(plannerAfter(
-                        Map.of(),
-                        "990|CREATE(1,a%2Cb,1,420,18,0,0,0):5",
-                        "990|ACQUIRE(7,5)",
-                        "990|ACQUIRE(8,5)",
-                        "991|CREATE(1,node,1,420,18,0,0,0):6",
-                        "991|ACQUIRE(7,5)",
-                        "991|ACQUIRE(7,6)"))
-                .inherited();
-
-        assertThat(inherited.created(7, 1, "a,b".getBytes(US_ASCII))).hasValue(5);
-        assertThat(inherited.created(8, 1, "a,b".getBytes(US_ASCII))).isEmpty();
-        assertThat(inherited.created(7, 1, "node".getBytes(US_ASCII))).isEmpty();
-    }
-
-    @Test
-    void identifiesCreationByParentInodeAsSeenByTheSession() throws Exception {
-        InheritedState inherited = planWithProxy(plannerAfter(
-                        Map.of(),
-                        "989|SESADD(#1,3,0):7",
-                        "990|CREATE(3,lock,1,420,18,0,0,0):5",
-                        "990|ACQUIRE(7,5)",
-                        "990|CREATE(4,lock,1,420,18,0,0,0):6",
-                        "990|ACQUIRE(7,6)"))
-                .inherited();
-
-        byte[] name = "lock".getBytes(US_ASCII);
-        assertThat(inherited.created(7, 1, name)).hasValue(5);
-        assertThat(inherited.created(7, 4, name)).hasValue(6);
-        assertThat(inherited.created(7, 9, name)).isEmpty();
     }
 
     @Test

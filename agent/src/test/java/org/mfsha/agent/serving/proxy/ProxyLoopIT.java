@@ -44,7 +44,7 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Registration.Progress;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
-import org.mfsha.moosefs.takeover.clients.RecentChanges;
+import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 import org.mfsha.moosefs.wire.MooseConstants;
 import org.mfsha.moosefs.wire.Packet;
@@ -542,7 +542,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
     private void startProxy(Map<Long, Duration> absentFor, InheritedState.OpenFiles openFiles, long takeoverAt)
             throws IOException {
         var inherited = new InheritedState(
-                List.of(), List.of(), absentFor.keySet(), openFiles, Map.of(), RecentChanges.NONE, Map.of());
+                List.of(), List.of(), absentFor.keySet(), openFiles, UnansweredChanges.NONE, Map.of());
         var previous = new PreviousMaster(
                 inherited,
                 new PreviousMounts(Map.of(), absentFor),

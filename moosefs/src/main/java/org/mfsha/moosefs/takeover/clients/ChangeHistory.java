@@ -1,31 +1,50 @@
 package org.mfsha.moosefs.takeover.clients;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongPredicate;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.ParsedEntry;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Operation;
+import org.mfsha.moosefs.takeover.clients.Effect.Append;
+import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
+import org.mfsha.moosefs.takeover.clients.Effect.Name;
+import org.mfsha.moosefs.takeover.clients.Effect.Operation;
 import org.mfsha.moosefs.takeover.clients.RecordedChange.Repetition;
+import org.mfsha.moosefs.takeover.tracking.Tracker;
 import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * Keeps the last changes of names in the changelog, and joins them with their reply records at a takeover. The layouts
  * of the entries are those of filesystem.c, 3.0.117 to 4.59.2. Not thread-safe.
+ *
+ * <p>The age of a change counts only the time in which a master was serving. Outages are left out, because a client may
+ * be unable to resend its request until after a second takeover.
  */
-final class ChangeHistory {
+public final class ChangeHistory implements Tracker {
+    /**
+     * The maximum number of tracked changes. It far exceeds the number of unanswered requests, because each thread of a
+     * mount has at most one.
+     */
+    static final int CAPACITY = 4_096;
+
+    /**
+     * How long a change counts as recent. A mount that gets no reply reconnects within 15 s, and resends within another
+     * 10 s (mastercomm.c, fs_receive_thread and fs_sendandreceive).
+     */
+    private static final long WINDOW_SECONDS = 30;
+
+    /**
+     * The interval between two entries adds at most this much to the age of a change, because a longer interval may be
+     * an outage.
+     */
+    private static final long MAX_INTERVAL_SECONDS = 2;
+
     private static final long RENAME_EXCHANGE = 1;
 
     /**
@@ -39,20 +58,26 @@ final class ChangeHistory {
     private record Use(long session, Name name) {}
 
     private final EntryRing changes = new EntryRing();
+    private long lastSeconds;
+    private long servedSeconds;
 
-    /** Adds an entry if it changes a name, and returns its effect. */
-    Effect accept(ParsedEntry entry, long servedSeconds) throws MetadataException {
+    @Override
+    public void accept(ParsedEntry entry) throws MetadataException {
+        if (lastSeconds != 0) {
+            servedSeconds += Math.clamp(entry.timestampSeconds() - lastSeconds, 0, MAX_INTERVAL_SECONDS);
+        }
+        lastSeconds = Math.max(lastSeconds, entry.timestampSeconds());
         Effect effect = effectOf(entry);
         if (effect.creates().isPresent()
                 || effect.removes().isPresent()
                 || effect.operation().isPresent()) {
             changes.add(entry.unparsed(), servedSeconds);
         }
-        return effect;
     }
 
     /** Forgets all changes, because an unrecognized entry may have undone any of them. */
-    void clear() {
+    @Override
+    public void acceptUnknown(ChangelogEntry entry) {
         changes.clear();
     }
 
@@ -93,18 +118,15 @@ final class ChangeHistory {
     }
 
     /**
-     * Joins the recent changes with their records.
+     * Joins the recent changes with their records. Call this only if the changelog has every acknowledged entry. A lost
+     * entry may have undone a change, and its mount may have seen that.
      *
-     * @param records by version; they must not be used if the changelog may lack an acknowledged entry
-     * @param isRecent tests the time that was passed to {@link #accept}
+     * @param records the reply records by version
      */
-    Attribution attribute(Map<Long, ReplyRecord> records, LongPredicate isRecent) {
+    public UnansweredChanges unanswered(SessionTracker sessions, Map<Long, ReplyRecord> records) {
         var attribution = new Attribution();
-        if (records.isEmpty()) {
-            return attribution;
-        }
         try {
-            for (ChangelogEntry entry : changes.newestFirst(isRecent)) {
+            for (ChangelogEntry entry : changes.newestFirst(at -> servedSeconds - at <= WINDOW_SECONDS)) {
                 attribution.addEarlier(
                         changeOf(ParsedEntry.parse(entry)),
                         Optional.ofNullable(records.get(entry.version()))
@@ -112,55 +134,43 @@ final class ChangeHistory {
                                         record.checksum() == entry.text().hashCode()));
             }
         } catch (MetadataException _) {
-            // An entry with an unexpected result may have undone any earlier change, so those count as unrecorded.
+            // An entry with an unexpected result may have undone any earlier change, so those are left out.
         }
-        return attribution;
+        attribution.unanswered.removeIf(change -> sessions.isAbsent(change.session()));
+        return new UnansweredChanges(attribution.unanswered, attribution.unrecorded, sessions.roots());
+    }
+
+    /** Returns the value for a takeover that may lack acknowledged entries. It has only the sessions' directories. */
+    public static UnansweredChanges none(SessionTracker sessions) {
+        return new UnansweredChanges(List.of(), Set.of(), sessions.roots());
     }
 
     /** The senders of the recent changes. It is built from the newest change to the oldest. */
-    static final class Attribution {
+    private static final class Attribution {
         private final List<RecordedChange> unanswered = new ArrayList<>();
-
-        /** For each removed name and each operation, whether all its executions have a record. */
-        private final Map<Name, Boolean> recordedRemovals = new HashMap<>();
-
-        private final Map<Operation, Boolean> recordedOperations = new HashMap<>();
+        private final Set<Operation> unrecorded = new HashSet<>();
 
         // These describe the changes that follow the one being added.
         private final Set<Sender> senders = new HashSet<>();
         private final Set<Use> uses = new HashSet<>();
         private final Set<Name> created = new HashSet<>();
+        private final Set<Name> removed = new HashSet<>();
         private final Set<Long> unlinked = new HashSet<>();
         private final Set<Name> finallyAbsent = new HashSet<>();
         private boolean anyNameCreated;
 
-        /** Returns the changes whose senders may still wait for the reply, newest first. */
-        List<RecordedChange> unanswered() {
-            return unanswered;
-        }
-
-        /** Returns whether the senders of all recent removals of a name are known. */
-        boolean coversRemovalsOf(Name name) {
-            return recordedRemovals.getOrDefault(name, false);
-        }
-
-        /** Returns whether the senders of all recent executions of an operation are known. */
-        boolean covers(Operation operation) {
-            return recordedOperations.getOrDefault(operation, false);
-        }
-
         private void addEarlier(Change change, Optional<ReplyRecord> record) {
             Effect effect = change.effect;
-            record.ifPresent(found -> addRecorded(change, found));
+            record.ifPresentOrElse(
+                    found -> addRecorded(change, found),
+                    () -> effect.operation().ifPresent(unrecorded::add));
             if (effect.removes().isPresent()) {
                 Name name = effect.removes().get();
-                recordedRemovals.merge(name, record.isPresent(), Boolean::logicalAnd);
+                removed.add(name);
                 if (!wasCreatedLater(name)) {
                     finallyAbsent.add(name);
                 }
             }
-            effect.operation()
-                    .ifPresent(done -> recordedOperations.merge(done, record.isPresent(), Boolean::logicalAnd));
             effect.creates().ifPresent(created::add);
             unlinked.add(change.unlinked);
             anyNameCreated |= change.createsAnyName;
@@ -206,7 +216,7 @@ final class ChangeHistory {
         }
 
         private boolean wasRemovedLater(Name name) {
-            return recordedRemovals.containsKey(name);
+            return removed.contains(name);
         }
     }
 }

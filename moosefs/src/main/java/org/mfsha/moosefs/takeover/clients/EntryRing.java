@@ -11,7 +11,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
  * which slows a busy standby down. Not thread-safe.
  */
 final class EntryRing {
-    private static final int ENTRIES = RecentChangeTracker.CAPACITY;
+    private static final int ENTRIES = ChangeHistory.CAPACITY;
 
     /** Exceeds the longest entry. If the entries have over 128 characters on average, fewer of them are kept. */
     private static final int TEXT_BYTES = 128 * ENTRIES;

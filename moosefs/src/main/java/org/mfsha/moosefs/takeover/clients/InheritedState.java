@@ -1,11 +1,9 @@
 package org.mfsha.moosefs.takeover.clients;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -74,14 +72,6 @@ public final class InheritedState {
     }
 
     /**
-     * A file that a session created and opened with one request.
-     *
-     * @param parent the directory's inode as the session addresses it: 1 for the directory that it has mounted
-     * @param name the bytes of the file name as ISO 8859-1 characters
-     */
-    public record Creation(long session, long parent, String name) {}
-
-    /**
      * A chunk that was being written shortly before the takeover, so that other clients' caches of it may be out of
      * date.
      *
@@ -138,8 +128,7 @@ public final class InheritedState {
     private final Roster roster;
     private final OpenFiles openFiles;
     private final Set<OpenFile> presumed;
-    private final Map<Creation, Long> creations;
-    private final RecentChanges changes;
+    private final UnansweredChanges changes;
     private final Map<Long, Duration> sleepingWrites;
 
     /**
@@ -148,15 +137,13 @@ public final class InheritedState {
      * @param writes oldest first
      * @param recentWrites oldest first, including the unfinished ones
      * @param sessions the sessions that may have files open
-     * @param creations the inodes of the most recent creations
      */
     public InheritedState(
             List<OpenWrite> writes,
             List<RecentWrite> recentWrites,
             Set<Long> sessions,
             OpenFiles openFiles,
-            Map<Creation, Long> creations,
-            RecentChanges changes,
+            UnansweredChanges changes,
             Map<Long, Duration> sleepingWrites) {
         this.sleepingWrites = Map.copyOf(sleepingWrites);
         this.changes = changes;
@@ -170,7 +157,6 @@ public final class InheritedState {
         this.openFiles = openFiles;
         this.presumed = Set.of();
         this.roster = new Roster(sessions, Set.of());
-        this.creations = Map.copyOf(creations);
     }
 
     private InheritedState(
@@ -194,7 +180,6 @@ public final class InheritedState {
         this.absentAfter = Map.copyOf(absentAfter);
         this.recentWrites = state.recentWrites;
         this.openFiles = state.openFiles;
-        this.creations = state.creations;
     }
 
     /**
@@ -258,8 +243,8 @@ public final class InheritedState {
         return sleepingWrites;
     }
 
-    /** Returns the previous master's last changes that would do harm if a client's resent request repeated them. */
-    public RecentChanges changes() {
+    /** Returns the previous master's last changes, whose requests a client may resend. */
+    public UnansweredChanges changes() {
         return changes;
     }
 
@@ -302,12 +287,4 @@ public final class InheritedState {
         return recentWrites;
     }
 
-    /**
-     * Returns the inode of the last file that the session created under this name shortly before the takeover; see
-     * {@link Creation}.
-     */
-    public OptionalLong created(long session, long parent, byte[] name) {
-        Long inode = creations.get(new Creation(session, parent, new String(name, StandardCharsets.ISO_8859_1)));
-        return inode == null ? OptionalLong.empty() : OptionalLong.of(inode);
-    }
 }

@@ -5,10 +5,9 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Append;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Effect;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Exchange;
-import org.mfsha.moosefs.takeover.clients.RecentChanges.Name;
+import org.mfsha.moosefs.takeover.clients.Effect.Append;
+import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
+import org.mfsha.moosefs.takeover.clients.Effect.Name;
 import org.mfsha.moosefs.wire.Packet;
 
 /**

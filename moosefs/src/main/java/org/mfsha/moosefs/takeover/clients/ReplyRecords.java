@@ -18,7 +18,7 @@ public final class ReplyRecords {
     private static final Logger LOG = System.getLogger(ReplyRecords.class.getName());
 
     /** The maximum number of records and receipts. Each tracked change has both, and they precede its entry. */
-    public static final int CAPACITY = 3 * RecentChangeTracker.CAPACITY;
+    public static final int CAPACITY = 3 * ChangeHistory.CAPACITY;
 
     /** A ring in the order of arrival. It holds no objects, for the same reason as {@link EntryRing}. */
     private final byte[] encoded = new byte[CAPACITY * ReplyRecord.BYTES];

@@ -241,21 +241,11 @@ public final class SessionTracker implements Tracker {
         return new InheritedState.Roster(sessions.keySet(), disconnected);
     }
 
-    /** Returns whether the session is known to have mounted this directory. */
-    boolean isRoot(long session, long inode) {
-        return rootOf(session) == inode;
-    }
-
     /** Returns the directory that each session has mounted, where that is known. */
     Map<Long, Long> roots() {
         return sessions.keySet().stream()
                 .filter(id -> rootOf(id) != UNKNOWN_ROOT)
                 .collect(Collectors.toMap(id -> id, this::rootOf));
-    }
-
-    /** Returns whether all sessions are tracked. */
-    boolean isComplete() {
-        return complete;
     }
 
     /** Returns the sessions that are known to have a read-only export. */
