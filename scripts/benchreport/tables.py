@@ -278,9 +278,11 @@ def retry_error_column(crashes):
 
 
 def retry_errors(data):
+    with_ucarp = data.cells.get("retry-errors-ucarp")
+    systems = ["mfsha", *(["ucarp"] if with_ucarp and with_ucarp.trials else []), "plain"]
     columns = {
         f"{system}: {name}": retry_error_column([crash for crash in data.crashes(system) if crash["fault"] == fault])
-        for system in ("mfsha", "plain") for fault, name in {"process-kill": "mfsmaster killed", "host-loss": "host loss"}.items()
+        for system in systems for fault, name in {"process-kill": "mfsmaster killed", "host-loss": "host loss"}.items()
     }
     names = dict.fromkeys([*retry_error_column([]), *sorted(set().union(*columns.values()))])
     return table(["count", *columns], [[name, *(column.get(name, 0) for column in columns.values())] for name in names])

@@ -53,6 +53,7 @@ final class Cells {
                     (runner, _) -> runner.protection(5 * MILLION)),
             retryErrors(ComparedClusters.MFSHA, 6),
             retryErrors(ComparedClusters.PLAIN, 2),
+            retryErrors(RetryErrorTrial.UCARP, 2),
             new Cell("late-mounts", "late", 2, 170, Map.of(), TrialRunner::lateMounts),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
@@ -194,9 +195,9 @@ final class Cells {
                 "retry-errors-" + system,
                 "retry-errors",
                 trials,
-                90,
+                system.equals(RetryErrorTrial.UCARP) ? 200 : 90,
                 Map.of("jobs", RetryErrorTrial.JOBS),
-                (runner, _) -> runner.retryErrors(system.equals(ComparedClusters.PLAIN)));
+                (runner, _) -> runner.retryErrors(system));
     }
 
     private static Cell registration(int chunkservers, Trial.Activity activity, String suffix) {

@@ -18,6 +18,7 @@ import org.mfsha.lab.LabException;
 import org.mfsha.lab.LabSpec;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RecoveryWait;
+import org.mfsha.lab.Ucarp;
 import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Signals;
@@ -30,7 +31,10 @@ import org.mfsha.lab.system.Signals;
  * <p>The network is {@link Network#DELAYED}. Without a delay, requests mostly wait for a CPU, so a crash seldom occurs
  * between the replication of a change and its reply.
  */
-record RetryErrorTrial(Lab lab) {
+record RetryErrorTrial(Lab lab, boolean usesUcarp) {
+    /** The system in which ucarp chooses the leader, so that replication is asynchronous. */
+    static final String UCARP = "ucarp";
+
     static final int JOBS = 3;
 
     private static final int CRASHES = 10;
@@ -69,8 +73,13 @@ record RetryErrorTrial(Lab lab) {
         void run(Path first, Path second) throws IOException;
     }
 
-    static LabSpec spec(LabSpec named, boolean plain) {
-        return plain ? named.asBare().withHosts(1, 0, 2, JOBS) : named.withHosts(2, 1, 2, JOBS);
+    /** Starts the lab of {@link ComparedClusters#MFSHA}, {@link ComparedClusters#PLAIN} or {@link #UCARP}. */
+    static Lab startLab(LabSpec named, String system) throws IOException, InterruptedException {
+        return switch (system) {
+            case ComparedClusters.PLAIN -> Lab.up(named.asBare().withHosts(1, 0, 2, JOBS));
+            case UCARP -> Lab.up(named.withHosts(2, 0, 2, JOBS), Ucarp::prepare);
+            default -> Lab.up(named.withHosts(2, 1, 2, JOBS));
+        };
     }
 
     /** Returns an error as the raw data shows it, such as {@code mkdir EEXIST}. */
@@ -130,12 +139,14 @@ record RetryErrorTrial(Lab lab) {
         return result;
     }
 
-    /** Returns the leader as soon as it has a hot, synchronous standby and no recovery. */
+    /** Returns the leader as soon as it has no recovery, and a hot standby that is in sync unless ucarp is used. */
     private String awaitReadyLeader() throws IOException, InterruptedException, TimeoutException {
         String leader = ComparedClusters.leader(lab);
         if (!lab.spec().bare()) {
             lab.awaitHot(lab.otherCandidate(leader), TIMEOUT);
-            lab.awaitSynchronous(TIMEOUT);
+            if (!usesUcarp) {
+                lab.awaitSynchronous(TIMEOUT);
+            }
             RecoveryWait.awaitAgent(lab, TIMEOUT);
         }
         return leader;
@@ -163,5 +174,8 @@ record RetryErrorTrial(Lab lab) {
             lab.awaitLeader(epoch, TIMEOUT);
         }
         lab.powerOn(leader);
+        if (usesUcarp) {
+            Ucarp.start(lab);
+        }
     }
 }

@@ -250,9 +250,9 @@ public final class TrialRunner extends Experiment {
         }
     }
 
-    Result retryErrors(boolean plain) throws IOException, InterruptedException, TimeoutException {
-        try (LabCleanup cluster = guard(Lab.up(RetryErrorTrial.spec(nextCluster(), plain)), "retry-errors")) {
-            return new RetryErrorTrial(cluster.lab()).run();
+    Result retryErrors(String system) throws IOException, InterruptedException, TimeoutException {
+        try (LabCleanup cluster = guard(RetryErrorTrial.startLab(nextCluster(), system), "retry-errors")) {
+            return new RetryErrorTrial(cluster.lab(), system.equals(RetryErrorTrial.UCARP)).run();
         }
     }
 

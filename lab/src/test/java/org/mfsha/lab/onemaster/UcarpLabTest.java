@@ -5,6 +5,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Host;
+import org.mfsha.lab.Ucarp;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Commands;
 
@@ -15,24 +16,9 @@ class UcarpLabTest extends ExternalElectionLabTests {
         super("ucarp");
     }
 
-    /** The advertisement skew increases in the same steps as in docs/how-to/external-election.md. */
     @Override
     List<String> failoverManagerCommand(Host host, int rank) {
-        String hooks = PACKAGING.resolve("ucarp").toString();
-        return List.of(
-                "env",
-                "MFSHA=" + MFSHA,
-                "ucarp",
-                "--interface=eth0",
-                "--srcip=" + host.address(),
-                "--vhid=10",
-                "--pass=secret",
-                "--addr=" + Cluster.VIRTUAL_IP,
-                "--advskew=" + (10 + 100 * rank),
-                "--upscript=" + hooks + "/vip-up",
-                "--downscript=" + hooks + "/vip-down",
-                "--xparam=" + host.etc("mfsha.cfg"),
-                "--shutdown");
+        return Ucarp.command(host, rank);
     }
 
     /**
