@@ -60,6 +60,7 @@ final class Connection implements Client.Endpoint {
 
     @Override
     public void toMaster(Packet packet) {
+        simulation.events.sent(mount, " sends ", packet);
         if (packet.type() == Wire.WRITE_CHUNK
                 && isProxied()
                 && simulation.startsBackupOf(Wire.fields(packet).getInt())) {
@@ -74,6 +75,7 @@ final class Connection implements Client.Endpoint {
 
     @Override
     public void toClient(Packet packet) {
+        simulation.events.sent(mount, " receives ", packet);
         toMount.send(() -> {
             if (master.isAlive()) {
                 mount.receive(this, packet);

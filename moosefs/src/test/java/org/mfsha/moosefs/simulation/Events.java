@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.simulation;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -9,6 +10,8 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.mfsha.moosefs.wire.Packet;
 
 /** The virtual time, the random choices and the trace of one run. All times are in nanoseconds. */
 final class Events {
@@ -24,6 +27,7 @@ final class Events {
     private final SplittableRandom random;
     private final boolean tracing;
     private final List<Line> trace = new ArrayList<>();
+    private final CRC32C digest = new CRC32C();
     private long now;
     private long scheduled;
 
@@ -80,7 +84,25 @@ final class Events {
     void trace(int inode, Supplier<String> text) {
         if (tracing) {
             trace.add(new Line(now, inode, text.get()));
+            addToDigest(trace.getLast().text);
         }
+    }
+
+    /** Adds a message to the {@link #digest}. The lines of the trace would be unreadable with all messages. */
+    void sent(Object mount, String direction, Packet packet) {
+        if (tracing) {
+            addToDigest(mount + direction + packet.type());
+            digest.update(packet.payload());
+        }
+    }
+
+    void addToDigest(String text) {
+        digest.update((now + " " + text).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns a checksum of the trace and of all messages between the mounts and the master, with their times. */
+    long digest() {
+        return digest.getValue();
     }
 
     /** Returns the faults, and the last lines that concern the file; any file for inode 0. */

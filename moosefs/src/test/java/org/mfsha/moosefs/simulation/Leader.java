@@ -250,7 +250,10 @@ final class Leader {
     }
 
     AppendRisks risks() {
-        return policy.appendRisks(drainingSince.orElse(events.now()));
+        AppendRisks risks = policy.appendRisks(drainingSince.orElse(events.now()));
+        events.addToDigest(risks.inodes() + " " + risks.absentSessions() + " " + policy.delayedTotal() + " "
+                + policy.resendReport(events.now()) + " " + policy.demand(events.now()));
+        return risks;
     }
 
     /** Returns the sessions for which a switchover cannot carry all reservations over. */
