@@ -187,7 +187,7 @@ final class BufferedWrites {
      * the client has retried it. That wait grows with each failure, as the client's sleep before a retry does.
      */
     void ended(Request end, Slot slot, long now) {
-        Messages.WriteResult result = Messages.writeResult(end.packet);
+        Messages.WriteResult result = Messages.writeResult(end.packet());
         if (result == Messages.WriteResult.FAILED) {
             refused(end.session(), slot, now);
             return;

@@ -132,7 +132,7 @@ final class CacheRefresh {
         if (isFinished() || !request.acquiresLock()) {
             return false;
         }
-        long inode = Messages.inode(request.packet);
+        long inode = Messages.inode(request.packet());
         // The file may have had its turn already. Invalidating it again is cheaper than a list of all finished files.
         if (files.hasNext() && preferred.add(inode) && !isInProgress(inode)) {
             urgent.add(inode);
@@ -230,7 +230,7 @@ final class CacheRefresh {
     }
 
     private boolean readsInvalidatedFile(Request request) {
-        return request.type == Messages.READ_CHUNK && unapplied.containsKey(Messages.inode(request.packet));
+        return request.type() == Messages.READ_CHUNK && unapplied.containsKey(Messages.inode(request.packet()));
     }
 
     private boolean isApplied(Sent sent, long now) {

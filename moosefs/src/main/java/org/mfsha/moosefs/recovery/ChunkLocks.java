@@ -49,18 +49,18 @@ final class ChunkLocks {
         }
         return inFlight.getOrDefault(slot, Set.of()).stream()
                 .limit(1)
-                .allMatch(other -> other.type == Messages.READ_CHUNK && request.type == Messages.READ_CHUNK);
+                .allMatch(other -> other.type() == Messages.READ_CHUNK && request.type() == Messages.READ_CHUNK);
     }
 
     boolean hasRoomFor(Request request, Slot slot) {
-        return locks.size() < MAX_LOCKS || locks.containsKey(slot) || request.type != Messages.WRITE_CHUNK;
+        return locks.size() < MAX_LOCKS || locks.containsKey(slot) || request.type() != Messages.WRITE_CHUNK;
     }
 
     /** Returns whether a request ends or continues a write whose lock was not granted through the proxy. */
     boolean usesOldLock(Request request) {
-        return request.type == Messages.WRITE_CHUNK_END
-                ? !isHeld(request.session(), Messages.endedChunk(request.packet))
-                : request.continuesWrite() && !isHeld(request.session(), request.slot.orElseThrow());
+        return request.type() == Messages.WRITE_CHUNK_END
+                ? !isHeld(request.session(), Messages.endedChunk(request.packet()))
+                : request.continuesWrite() && !isHeld(request.session(), request.slot().orElseThrow());
     }
 
     void forwarded(Request request, Slot slot) {

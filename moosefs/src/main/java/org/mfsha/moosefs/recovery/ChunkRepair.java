@@ -139,13 +139,13 @@ final class ChunkRepair {
 
     /** Records the arrival of a request. One that continues or ends a write shows that its chunk was created. */
     void requested(Request request) {
-        if (request.type == Messages.WRITE_CHUNK_END) {
-            emptyChunks.values().remove(Messages.endedChunk(request.packet));
-            unwrittenFiles.remove(Messages.inode(request.packet));
+        if (request.type() == Messages.WRITE_CHUNK_END) {
+            emptyChunks.values().remove(Messages.endedChunk(request.packet()));
+            unwrittenFiles.remove(Messages.inode(request.packet()));
         } else if (request.continuesWrite()) {
-            emptyChunks.remove(request.slot.orElseThrow());
-        } else if (request.type == Messages.WRITE_CHUNK) {
-            request.slot.filter(emptyChunks::containsKey).ifPresent(requestedAgain::add);
+            emptyChunks.remove(request.slot().orElseThrow());
+        } else if (request.type() == Messages.WRITE_CHUNK) {
+            request.slot().filter(emptyChunks::containsKey).ifPresent(requestedAgain::add);
         }
     }
 
@@ -155,11 +155,11 @@ final class ChunkRepair {
      * it has sent the first query.
      */
     boolean starts(Request request, Packet reply, long now) {
-        if (request.slot.filter(recentlyWritten::contains).isEmpty()) {
+        if (request.slot().filter(recentlyWritten::contains).isEmpty()) {
             return false;
         }
         Diagnosis diagnosis = refused.computeIfAbsent(request, _ -> new Diagnosis());
-        if (!request.attempts.isFinal()
+        if (!request.isFinal()
                 || diagnosis.step == Step.RULED_OUT
                 || now - firstQueryAt.orElse(now) >= TIMEOUT) {
             return false;
@@ -181,11 +181,11 @@ final class ChunkRepair {
 
     /** Returns whether the end of a write must wait for a REPAIR of its file. No further one is sent after that end. */
     boolean delaysEnd(Request end) {
-        return repairs.containsKey(Messages.inode(end.packet));
+        return repairs.containsKey(Messages.inode(end.packet()));
     }
 
     private void repairEnded(Request request) {
-        repairs.computeIfPresent(Messages.inode(request.packet), (_, count) -> count > 1 ? count - 1 : null);
+        repairs.computeIfPresent(Messages.inode(request.packet()), (_, count) -> count > 1 ? count - 1 : null);
     }
 
     /**
@@ -196,7 +196,7 @@ final class ChunkRepair {
         Diagnosis diagnosis = requireNonNull(refused.get(request));
         Step answered = diagnosis.step;
         diagnosis.step = Step.NONE;
-        Slot slot = request.slot.orElseThrow();
+        Slot slot = request.slot().orElseThrow();
         int length = reply.payload().length;
         switch (answered) {
             case MASTER_VERSION -> {
@@ -205,7 +205,7 @@ final class ChunkRepair {
             }
             case FILE -> {
                 diagnosis.unexplained = hasOnlyMissingChunks(reply) ? Messages.u32(reply, 4) : -1;
-                send(request, Step.CHUNK, Messages.chunkQuery(request.id, slot));
+                send(request, Step.CHUNK, Messages.chunkQuery(request.id(), slot));
             }
             case CHUNK -> onChunk(request, diagnosis, reply);
             case OTHER_EMPTY_CHUNK -> {
@@ -228,7 +228,7 @@ final class ChunkRepair {
     }
 
     private void onChunk(Request request, Diagnosis diagnosis, Packet reply) {
-        Slot slot = request.slot.orElseThrow();
+        Slot slot = request.slot().orElseThrow();
         diagnosis.unexplained--;
         if (wasNeverCreated(slot, reply)) {
             diagnosis.allRequested = requestedAgain.contains(slot);
@@ -254,10 +254,10 @@ final class ChunkRepair {
     }
 
     private void eraseIfSafe(Request request, Diagnosis diagnosis) {
-        long inode = request.slot.orElseThrow().inode();
+        long inode = request.slot().orElseThrow().inode();
         Slot next = diagnosis.unchecked.peek();
         if (next != null) {
-            send(request, Step.OTHER_EMPTY_CHUNK, Messages.chunkQuery(request.id, next));
+            send(request, Step.OTHER_EMPTY_CHUNK, Messages.chunkQuery(request.id(), next));
             return;
         }
         boolean unwritten = diagnosis.allChunkservers
@@ -267,7 +267,7 @@ final class ChunkRepair {
                         && inherited.openers(inode).limit(2).toList().equals(List.of(request.session())));
         boolean hasNoData = unwritten && diagnosis.unexplained == 0 && unwrittenFiles.contains(inode);
         // The master would refuse the REPAIR of a read-only session, which must not be able to delay a write.
-        if (hasNoData && !request.client.isReadOnly() && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
+        if (hasNoData && !request.client().isReadOnly() && Set.of(3L, 4L).contains(diagnosis.majorVersion)) {
             repair(request, diagnosis.majorVersion == 4); // MooseFS 3 has no flags, and always erases.
         }
     }
@@ -277,7 +277,7 @@ final class ChunkRepair {
      * still locked, nothing changes.
      */
     private void repair(Request request, boolean withEraseFlag) {
-        long inode = request.slot.orElseThrow().inode();
+        long inode = request.slot().orElseThrow().inode();
         Packet repair = query(request, Messages.REPAIR, inode, 0, 0);
         if (withEraseFlag) { // id:32 inode:32 uid:32 groups:32 gid:32 flags:8 (matoclserv.c, 4.59.2)
             byte[] fields = query(request, Messages.REPAIR, inode, 0, 1, 0).payload();
@@ -297,7 +297,7 @@ final class ChunkRepair {
     }
 
     private static Packet query(Request request, int type, long... fields) {
-        var payload = ByteBuffer.allocate(Integer.BYTES * (1 + fields.length)).putInt(request.id);
+        var payload = ByteBuffer.allocate(Integer.BYTES * (1 + fields.length)).putInt(request.id());
         for (long field : fields) {
             payload.putInt((int) field);
         }
@@ -320,7 +320,7 @@ final class ChunkRepair {
     /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */
     void granted(Slot slot) {
         emptyChunks.remove(slot);
-        refused.keySet().removeIf(request -> !request.isInFlight() && request.slot.equals(Optional.of(slot)));
+        refused.keySet().removeIf(request -> !request.isInFlight() && request.slot().equals(Optional.of(slot)));
     }
 
     /**
@@ -333,7 +333,7 @@ final class ChunkRepair {
 
     Stream<String> describe() {
         return refused.keySet().stream()
-                .flatMap(request -> request.slot.stream())
+                .flatMap(request -> request.slot().stream())
                 .distinct()
                 .map(slot -> "a valid copy of chunk " + slot.index() + " of inode " + slot.inode());
     }

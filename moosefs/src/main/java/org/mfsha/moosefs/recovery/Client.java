@@ -75,7 +75,6 @@ public final class Client {
         }
     }
 
-    final Endpoint endpoint;
     final CacheRefresh refresh;
 
     /**
@@ -83,9 +82,6 @@ public final class Client {
      * which means that the export does not permit writes.
      */
     boolean mayUnlock = true;
-
-    /** Whether this connection continues a session of the previous master. */
-    boolean resumed;
 
     /** Whether the mount may still resend requests, or has yet to apply its invalidations. */
     boolean recovering;
@@ -96,10 +92,12 @@ public final class Client {
     /** The time at which the connection was lent, or at which it stopped {@link #recovering}. */
     long stageStartedAt;
 
+    private final Endpoint endpoint;
     private final ClientSession session;
     private final boolean readOnly;
     private final Map<Integer, Request> requests = new HashMap<>();
     private final Set<Request> delayedAppends = new HashSet<>();
+    private boolean resumed;
     private int requestBytes;
     private int peakEntries;
     private long ownRequestsInFlight;
@@ -123,9 +121,29 @@ public final class Client {
         return resumed ? OptionalLong.of(session()) : OptionalLong.empty();
     }
 
-    /** Each tick calls this for all clients, most of which are idle. */
+    /** Returns the receiver of the policy's output for this connection. */
+    Endpoint endpoint() {
+        return endpoint;
+    }
+
+    /** Records that this connection continues a session of the previous master. */
+    void resume() {
+        resumed = true;
+    }
+
+    /** Returns whether this connection continues a session of the previous master. */
+    boolean isResumed() {
+        return resumed;
+    }
+
+    /** Sends a message to the client. */
+    void toClient(Packet message) {
+        endpoint.toClient(message);
+    }
+
+    /** Returns whether a write that may have data from before the takeover is unanswered. Fast for an idle client. */
     boolean hasResentWrite() {
-        return resumed && !requests.isEmpty() && requests.values().stream().anyMatch(request -> request.catchingUp);
+        return resumed && !requests.isEmpty() && requests.values().stream().anyMatch(request -> request.catchingUp());
     }
 
     long session() {
@@ -199,8 +217,8 @@ public final class Client {
     Stream<String> describeInFlight(long now) {
         return requests.values().stream()
                 .filter(request -> request.isInFlight())
-                .map(request -> "the reply to a request of session " + session() + " (type " + request.packet.type()
-                        + request.slot.map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
+                .map(request -> "the reply to a request of session " + session() + " (type " + request.packet().type()
+                        + request.slot().map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
                         + Duration.ofNanos(now - request.forwardedAt()).toMillis() + " ms ago)");
     }
 
@@ -209,7 +227,7 @@ public final class Client {
             throw new ProtocolException(
                     requests.size() + " unanswered requests exceed the limit of " + MAX_REQUEST_BYTES + " bytes");
         }
-        requests.put(request.id, request);
+        requests.put(request.id(), request);
         requestBytes += size(request);
         if (request.reservesAppend()) {
             delayedAppends.add(request);
@@ -218,14 +236,14 @@ public final class Client {
     }
 
     void remove(Request request) {
-        if (requests.remove(request.id, request)) {
+        if (requests.remove(request.id(), request)) {
             requestBytes -= size(request);
             delayedAppends.remove(request);
         }
     }
 
     private static int size(Request request) {
-        return request.packet.payload().length + REQUEST_OVERHEAD_BYTES;
+        return request.packet().payload().length + REQUEST_OVERHEAD_BYTES;
     }
 
     /** Returns a packet that holds only the type and id of a message that is too long to buffer. */

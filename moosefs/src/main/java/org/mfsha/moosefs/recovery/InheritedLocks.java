@@ -170,10 +170,10 @@ final class InheritedLocks {
 
     boolean admits(Request request, Slot slot, long now) {
         Lock lock = bySlot.get(slot);
-        if (lock == null || lock.state == State.RELEASED || request.type == Messages.WRITE_CHUNK_END) {
+        if (lock == null || lock.state == State.RELEASED || request.type() == Messages.WRITE_CHUNK_END) {
             return true;
         }
-        if (lock.state == State.TAKING_OVER || lock.ending || request.type != Messages.WRITE_CHUNK) {
+        if (lock.state == State.TAKING_OVER || lock.ending || request.type() != Messages.WRITE_CHUNK) {
             return false;
         }
         return request.continuesWrite()
@@ -198,7 +198,7 @@ final class InheritedLocks {
         }
         if (!granted) {
             lock.state = State.HELD;
-            if (request.attempts.isFinal()) {
+            if (request.isFinal()) {
                 // The master refuses the write even after registration, so a copy is missing or outdated. It repairs
                 // only unlocked chunks, so the wait for the owner is shortened.
                 lock.writerGoneAt = Math.min(lock.writerGoneAt, startedAt + STALLED_WRITER_TIMEOUT);
@@ -249,9 +249,9 @@ final class InheritedLocks {
      * lock of the next writer, and the proxy continues to wait for that writer to end its write.
      */
     void ended(Request end) {
-        long chunkId = Messages.endedChunk(end.packet);
+        long chunkId = Messages.endedChunk(end.packet());
         Lock lock = byChunk.get(chunkId);
-        if (lock != null && isRepeated(end.packet, lock)) {
+        if (lock != null && isRepeated(end.packet(), lock)) {
             lock.possibleOwners.remove(end.session());
             unlocked(chunkId);
         } else {

@@ -77,7 +77,7 @@ final class MissedInvalidations {
     void truncated(Request request, Packet reply) {
         if (Messages.status(reply) == Messages.OK) {
             var end = InheritedState.RecentWrite.ofTruncation(
-                    Messages.inode(request.packet), Messages.newLength(request.packet));
+                    Messages.inode(request.packet()), Messages.newLength(request.packet()));
             written(request.session(), new Slot(end.inode(), end.index()), end.chunkId());
         }
     }

@@ -181,16 +181,16 @@ final class OvertakenWrites {
      * overwrite another mount's appends.
      */
     boolean refuses(Request request, long now) {
-        if (request.type != Messages.WRITE_CHUNK && request.type != Messages.WRITE_CHUNK_END) {
+        if (request.type() != Messages.WRITE_CHUNK && request.type() != Messages.WRITE_CHUNK_END) {
             return false;
         }
-        var writer = new Writer(request.session(), Messages.inode(request.packet));
+        var writer = new Writer(request.session(), Messages.inode(request.packet()));
         boolean refused = locks.usesOldLock(request)
                 ? isLate(writer.session, writer.inode)
-                : request.type == Messages.WRITE_CHUNK && isFenced(writer.session, writer.inode, now);
-        if (refused && request.type == Messages.WRITE_CHUNK) {
+                : request.type() == Messages.WRITE_CHUNK && isFenced(writer.session, writer.inode, now);
+        if (refused && request.type() == Messages.WRITE_CHUNK) {
             retries.remove(writer);
-        } else if (refused && Messages.mayIgnoreReply(request.packet) && retries.size() < MAX_FILES) {
+        } else if (refused && Messages.mayIgnoreReply(request.packet()) && retries.size() < MAX_FILES) {
             retries.put(writer, now + RETRY_WINDOW);
         }
         return refused;

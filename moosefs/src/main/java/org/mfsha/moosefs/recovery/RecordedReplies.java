@@ -192,7 +192,7 @@ final class RecordedReplies {
         return sessions.isResending(lookup.session(), now)
                 && of(lookup.session()).stream()
                         .anyMatch(pending ->
-                                pending.undone && pending.dependsOn(name) && !pending.wasAnsweredOn(lookup.client));
+                                pending.undone && pending.dependsOn(name) && !pending.wasAnsweredOn(lookup.client()));
     }
 
     /**
@@ -202,7 +202,7 @@ final class RecordedReplies {
     boolean delaysStatfs(Request statfs, long now) {
         return sessions.isResending(statfs.session(), now)
                 && of(statfs.session()).stream()
-                        .anyMatch(pending -> pending.isSnapshot() && !pending.wasAnsweredOn(statfs.client));
+                        .anyMatch(pending -> pending.isSnapshot() && !pending.wasAnsweredOn(statfs.client()));
     }
 
     /** Handles the reply to a STATFS, after which any snapshot of the session may be a new one. */

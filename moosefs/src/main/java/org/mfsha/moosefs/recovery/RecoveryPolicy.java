@@ -67,7 +67,7 @@ public final class RecoveryPolicy {
     private static final long READER_HANDOVER_TIMEOUT = Duration.ofSeconds(10).toNanos();
 
     private final InheritedState inherited;
-    private final long startedAt;
+    private final Phase phase;
     private final Sessions sessions;
     private final InheritedLocks inheritedLocks;
     private final MissedInvalidations missedInvalidations;
@@ -94,18 +94,16 @@ public final class RecoveryPolicy {
     private final Set<Long> absentReaders;
 
     private long deadline;
-    private boolean handingOver;
     private long registeredTotal;
     private OptionalLong lastRequestAt = OptionalLong.empty();
     private long fullSpeedUntil;
     private long suspendedUntil;
-    private long handoverStartedAt;
 
     /** Creates the policy. Call this when the master starts listening. */
     public RecoveryPolicy(PreviousMaster previous, long now) {
         boolean changelogComplete = previous.evidence().contains(Evidence.CHANGELOG_COMPLETE);
         this.inherited = previous.inherited();
-        this.startedAt = now;
+        this.phase = new Phase(now);
         this.fullSpeedUntil = now;
         this.suspendedUntil = now;
         this.deadline = now + TIMEOUT;
@@ -114,7 +112,7 @@ public final class RecoveryPolicy {
         this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(previous.outage(), now);
         this.resent = new Resends(
-                inherited.changes(), previous.evidence().contains(Evidence.REPLIES_DELIVERED), sessions, now);
+                inherited.changes(), previous.evidence().contains(Evidence.REPLIES_DELIVERED), sessions, phase);
         this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
         this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
@@ -129,6 +127,7 @@ public final class RecoveryPolicy {
                 missedInvalidations,
                 resent,
                 chunkRepair,
+                phase,
                 now);
         scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
@@ -174,12 +173,12 @@ public final class RecoveryPolicy {
 
     /** Returns whether the proxy needs to see new connections. */
     public boolean needsLoans() {
-        return !handingOver || !late.isEmpty();
+        return !phase.isHandingOver() || !late.isEmpty();
     }
 
     /** Returns whether the proxy needs to see a new connection of this session. */
     public boolean needsLoan(long session) {
-        return !handingOver || late.contains(session);
+        return !phase.isHandingOver() || late.contains(session);
     }
 
     /**
@@ -239,7 +238,7 @@ public final class RecoveryPolicy {
             endpoint.handOver();
             return client;
         }
-        client.isLate = handingOver;
+        client.isLate = phase.isHandingOver();
         clients.add(client);
         registeredTotal++;
         connectionsBySession.merge(session, 1, Integer::sum);
@@ -256,7 +255,7 @@ public final class RecoveryPolicy {
 
     private void resume(Client client, long now) {
         long session = client.session();
-        client.resumed = true;
+        client.resume();
         client.recovering = true;
         late.arrived(session, now);
         scheduler.overtaken.arrived(session);
@@ -266,7 +265,7 @@ public final class RecoveryPolicy {
         }
         sessions.reconnected(session, now);
         resent.resumed(client, now);
-        if (client.isSupportedVersion() && !handingOver) {
+        if (client.isSupportedVersion() && !phase.isHandingOver()) {
             client.refresh.invalidate(missedInvalidations.of(session), now);
         }
         if (client.isSupportedVersion() && hasMissedUnknownWrites(session, now)) {
@@ -277,7 +276,7 @@ public final class RecoveryPolicy {
     /** A mount that reconnects promptly has missed only the latest writes, which even an incomplete list has. */
     private boolean hasMissedUnknownWrites(long session, long now) {
         return late.contains(session)
-                && (handingOver
+                && (phase.isHandingOver()
                         || late.wasAbsentBefore(session)
                         || (missedInvalidations.mayBeIncomplete() && sessions.haveHadTimeToReconnect(now)));
     }
@@ -316,17 +315,17 @@ public final class RecoveryPolicy {
                 inheritedLocks.unmounted(client.session());
                 late.remove(client.session());
             }
-            client.endpoint.toMaster(packet);
+            client.endpoint().toMaster(packet);
             return;
         }
         Optional<Packet> answer = resent.answer(client, packet, now).or(() -> undone.refusal(client.session(), packet));
         if (answer.isPresent()) {
-            client.endpoint.toClient(answer.get());
+            client.toClient(answer.get());
             return;
         }
         Request request = interpret(client, packet, now);
         if (scheduler.overtaken.refuses(request, now)) {
-            client.endpoint.toClient(failOvertaken(request));
+            client.toClient(failOvertaken(request));
             return;
         }
         track(request, now);
@@ -336,8 +335,8 @@ public final class RecoveryPolicy {
 
     /** Reports a write that could overwrite another mount's appends, and returns its error. */
     private Packet failOvertaken(Request write) {
-        scheduler.recordRisk(Messages.inode(write.packet), write.session());
-        return Messages.error(write.type, write.id, Messages.EIO);
+        scheduler.recordRisk(Messages.inode(write.packet()), write.session());
+        return Messages.error(write.type(), write.id(), Messages.EIO);
     }
 
     /**
@@ -370,7 +369,7 @@ public final class RecoveryPolicy {
         } else if (request.isPresent()) {
             onReply(request.get(), reply, now);
         } else {
-            client.endpoint.toClient(reply);
+            client.toClient(reply);
         }
     }
 
@@ -403,7 +402,7 @@ public final class RecoveryPolicy {
         dueUnlocks.clear();
         dueUnlocks.addAll(inheritedLocks.expire(sessions, progress, now));
         clients.forEach(this::unlockNext);
-        if (handingOver) {
+        if (phase.isHandingOver()) {
             late.expire(now);
             List.copyOf(clients)
                     .forEach(client -> client.isolate(() -> {
@@ -422,7 +421,7 @@ public final class RecoveryPolicy {
         long session = client.session();
         if (!client.refresh.isFinished()) {
             // The invalidations of all connections together would not fit into the memory or the time of one tick.
-            client.endpoint.offer(time -> client.refresh.tick(client.requests(), time), now);
+            client.endpoint().offer(time -> client.refresh.tick(client.requests(), time), now);
         }
         if (client.recovering
                 && client.refresh.isFinished()
@@ -438,7 +437,7 @@ public final class RecoveryPolicy {
 
     /** Returns the time until the next tick. It grows with a tick's work, so that ticks take a fixed share of time. */
     public Duration tickInterval() {
-        int inheritedVisits = handingOver
+        int inheritedVisits = phase.isHandingOver()
                 ? 0
                 : inherited.readers().size() + inherited.writes().size();
         int visits = clients.size() + inheritedVisits + delayedRequests();
@@ -508,7 +507,7 @@ public final class RecoveryPolicy {
     private Stream<Long> awaitedSessions() {
         // The proxy does not wait for a mount without open files to reconnect. If it has reconnected, the proxy does
         // wait for its resent requests, because one of them may have to fail.
-        Stream<Long> resumed = clients.stream().filter(client -> client.resumed).map(Client::session);
+        Stream<Long> resumed = clients.stream().filter(client -> client.isResumed()).map(Client::session);
         Stream<Long> writers = Stream.of(inherited.sessions().stream(), resent.senders().stream(), resumed)
                 .flatMap(ids -> ids)
                 .filter(session -> !isReadOnly(session));
@@ -532,7 +531,7 @@ public final class RecoveryPolicy {
 
     /** Describes the events other than chunk registration for which the proxy is still waiting. */
     public Stream<String> pendingWork(long now) {
-        if (handingOver) {
+        if (phase.isHandingOver()) {
             return clients.stream()
                     .filter(client -> !client.recovering)
                     .flatMap(client -> client.describeInFlight(now));
@@ -557,11 +556,14 @@ public final class RecoveryPolicy {
 
     /** Makes the following ticks hand each client over as soon as no rule needs to see its messages. */
     public void startHandover(long now) {
-        handingOver = true;
-        handoverStartedAt = now;
+        phase.startHandover(now);
         clients.forEach(client -> client.isLate = client.recovering);
-        scheduler.othersAreDirect();
-        restored.othersAreDirect();
+        restored.clear();
+    }
+
+    /** Returns whether {@link #startHandover} has been called. */
+    public boolean isHandingOver() {
+        return phase.isHandingOver();
     }
 
     /**
@@ -569,11 +571,11 @@ public final class RecoveryPolicy {
      * not count later either, or a client could prolong the handover with one connection after another.
      */
     public boolean isHandedOver() {
-        return handingOver && clients.stream().allMatch(client -> client.isLate);
+        return phase.isHandingOver() && clients.stream().allMatch(client -> client.isLate);
     }
 
     private boolean mayLeave(Client client, long now) {
-        long waited = Math.min(now - handoverStartedAt, now - client.stageStartedAt);
+        long waited = Math.min(phase.sinceHandover(now), now - client.stageStartedAt);
         if (client.recovering) {
             return waited >= TIMEOUT;
         }
@@ -586,17 +588,17 @@ public final class RecoveryPolicy {
         return !request.isInFlight()
                 || chunkRepair.isQuerying(request)
                 || scheduler.needsNewLock(request)
-                || (request.slot.isPresent() && !request.attempts.isFinal());
+                || (request.slot().isPresent() && !request.isFinal());
     }
 
     private void handOver(Client client, long now) {
         // Only a timeout leaves delayed requests. The client would wait for them for ever.
         client.requests().stream()
                 .filter(request -> !request.isInFlight())
-                .forEach(request -> request.send(request.packet));
+                .forEach(request -> request.send(request.packet()));
         late.remove(client.session());
         remove(client, now);
-        client.endpoint.handOver();
+        client.endpoint().handOver();
     }
 
     /** Sets the current {@link RegistrationPacer#turn}; empty while registration is not paced. */
@@ -646,8 +648,8 @@ public final class RecoveryPolicy {
 
     private void track(Request request, long now) throws ProtocolException {
         // A mount with the option mfstimeout abandons a request that times out and reuses its id.
-        request.client.request(request.id).ifPresent(previous -> forget(previous, now));
-        request.client.add(request);
+        request.client().request(request.id()).ifPresent(previous -> forget(previous, now));
+        request.client().add(request);
         lastRequestAt = OptionalLong.of(now);
     }
 
@@ -678,7 +680,7 @@ public final class RecoveryPolicy {
             if (slot.isEmpty() && inheritedLocks.areAllLocated()) {
                 slot = Optional.of(Messages.endedSlot(packet)).filter(locks::isUnlocked);
             }
-            catchingUp = (now - startedAt < ChunkLocks.LOCK_TIMEOUT || client.recovering)
+            catchingUp = (phase.sinceTakeover(now) < ChunkLocks.LOCK_TIMEOUT || client.recovering)
                     && inherited.isOpen(session, Messages.inode(packet));
         }
         return new Request(client, packet, packet.type(), slot, catchingUp, now);
@@ -687,18 +689,18 @@ public final class RecoveryPolicy {
     private void noteArrival(Request request) {
         chunkRepair.requested(request);
         restored.requested(request);
-        if (request.type == Messages.WRITE_CHUNK) {
-            trackBufferedWrite(request, request.slot.orElseThrow());
-        } else if (request.catchingUp) {
-            inheritedLocks.ending(Messages.endedChunk(request.packet), true);
-            trackBufferedWrite(request, Messages.endedSlot(request.packet));
+        if (request.type() == Messages.WRITE_CHUNK) {
+            trackBufferedWrite(request, request.slot().orElseThrow());
+        } else if (request.catchingUp()) {
+            inheritedLocks.ending(Messages.endedChunk(request.packet()), true);
+            trackBufferedWrite(request, Messages.endedSlot(request.packet()));
         }
     }
 
     /** If the master knows a file's reservations, its appenders keep writing, and would only prolong the recovery. */
     private void trackBufferedWrite(Request request, Slot slot) {
-        if (!request.catchingUp || !scheduler.hasAllReservations(slot.inode())) {
-            bufferedWrites.requested(request.session(), slot, request.catchingUp, request.arrivedAt);
+        if (!request.catchingUp() || !scheduler.hasAllReservations(slot.inode())) {
+            bufferedWrites.requested(request.session(), slot, request.catchingUp(), request.arrivedAt());
         }
     }
 
@@ -712,20 +714,20 @@ public final class RecoveryPolicy {
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }
-        } else if (request.type == Messages.WRITE_CHUNK_END && reply.type() == Messages.CHECK + 1) {
+        } else if (request.type() == Messages.WRITE_CHUNK_END && reply.type() == Messages.CHECK + 1) {
             onChunkOfEnd(request, reply, now);
-        } else if (request.type == Messages.WRITE_CHUNK_END && reply.type() == Messages.WRITE_CHUNK + 1) {
+        } else if (request.type() == Messages.WRITE_CHUNK_END && reply.type() == Messages.WRITE_CHUNK + 1) {
             onLockForEnd(request, reply, now);
-        } else if (request.type == Request.OPAQUE || reply.type() != request.type + 1) {
+        } else if (request.type() == Request.OPAQUE || reply.type() != request.type() + 1) {
             forget(request, now);
-            request.client.endpoint.toClient(reply);
-        } else if (request.type == Messages.WRITE_CHUNK_END) {
+            request.client().toClient(reply);
+        } else if (request.type() == Messages.WRITE_CHUNK_END) {
             onWriteEnded(request, reply, now);
-        } else if (request.slot.isPresent()) {
-            onChunkReply(request, request.slot.get(), revokeIfOvertaken(request, reply), now);
+        } else if (request.slot().isPresent()) {
+            onChunkReply(request, request.slot().get(), revokeIfOvertaken(request, reply), now);
         } else if (resent.discardsReply(request, reply, now)) {
             scheduler.requeue(request);
-        } else if (request.type == Messages.LOOKUP) {
+        } else if (request.type() == Messages.LOOKUP) {
             deliver(request, Messages.withoutUnregisteredChunk(reply));
         } else {
             deliver(request, reply);
@@ -738,24 +740,24 @@ public final class RecoveryPolicy {
      * duplicate of the written chunk has a higher id. CHECK fails for a file outside the mounted directory.
      */
     private void onChunkOfEnd(Request end, Packet reply, long now) {
-        long written = Messages.endedChunk(end.packet);
+        long written = Messages.endedChunk(end.packet());
         if (Messages.queriedChunk(reply).orElse(written) < written) {
             failEnd(end, now);
         } else {
-            end.send(Messages.lockFor(end.packet));
+            end.send(Messages.lockFor(end.packet()));
         }
     }
 
     private void failEnd(Request end, long now) {
         forget(end, now);
-        end.client.endpoint.toClient(Messages.error(end.type, end.id, Messages.EIO));
+        end.client().toClient(Messages.error(end.type(), end.id(), Messages.EIO));
     }
 
     /** Continues with the end of a write for which {@link #onChunkOfEnd} has requested a lock. */
     private void onLockForEnd(Request end, Packet reply, long now) {
         long granted = Messages.grantedChunk(reply);
         if (granted != 0) {
-            end.send(Messages.withEndedChunk(end.packet, granted));
+            end.send(Messages.withEndedChunk(end.packet(), granted));
         } else if (Messages.isRetriedByClient(reply)) {
             scheduler.retryLater(end, reply, now);
         } else {
@@ -768,29 +770,29 @@ public final class RecoveryPolicy {
      * the appends of a mount that it has handed over.
      */
     private boolean isOvertakenMeanwhile(Request write, Slot slot) {
-        return handingOver
+        return phase.isHandingOver()
                 && scheduler.overtaken.isOvertaken(write.session(), slot.inode())
                 && bufferedWrites.hasWrite(write.session(), slot);
     }
 
     /** Returns the reply, unless it grants a lock to an overtaken write. That lock is released again. */
     private Packet revokeIfOvertaken(Request request, Packet reply) {
-        Slot slot = request.slot.orElseThrow();
-        long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
+        Slot slot = request.slot().orElseThrow();
+        long granted = request.type() == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         if (granted == 0 || !isOvertakenMeanwhile(request, slot)) {
             return reply;
         }
-        request.client.toMaster(Messages.unlock(Client.UNLOCK_ID, granted));
+        request.client().toMaster(Messages.unlock(Client.UNLOCK_ID, granted));
         return failOvertaken(request);
     }
 
     private void onChunkReply(Request request, Slot slot, Packet reply, long now) {
-        long granted = request.type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
+        long granted = request.type() == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         locks.answered(request, slot);
         inheritedLocks.answered(request, slot, granted != 0, now);
         boolean premature = Messages.isPremature(reply);
-        boolean querying = premature && !handingOver && chunkRepair.starts(request, reply, now);
-        if (premature && !request.attempts.isFinal()) {
+        boolean querying = premature && !phase.isHandingOver() && chunkRepair.starts(request, reply, now);
+        if (premature && !request.isFinal()) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             scheduler.retryLater(request, reply, now);
         } else if (!querying) {
@@ -800,12 +802,12 @@ public final class RecoveryPolicy {
                 locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
                 missedInvalidations.written(request.session(), slot, granted);
-            } else if (request.type == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
+            } else if (request.type() == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
                 bufferedWrites.refused(request.session(), slot, now);
-            } else if (request.type == Messages.WRITE_CHUNK) {
+            } else if (request.type() == Messages.WRITE_CHUNK) {
                 bufferedWrites.ended(request.session(), slot, now);
             }
-            deliver(request, request.client.refresh.adapt(reply));
+            deliver(request, request.client().refresh.adapt(reply));
         }
         if (granted == 0) {
             scheduler.forwardDelayed(slot, now);
@@ -813,12 +815,12 @@ public final class RecoveryPolicy {
     }
 
     private void onWriteEnded(Request end, Packet reply, long now) {
-        long chunkId = Messages.endedChunk(end.packet);
-        boolean overtaken = isOvertakenMeanwhile(end, Messages.endedSlot(end.packet));
+        long chunkId = Messages.endedChunk(end.packet());
+        boolean overtaken = isOvertakenMeanwhile(end, Messages.endedSlot(end.packet()));
         Optional<Slot> held = locks.release(end.session(), chunkId);
         // The master grants the lock to a waiting request before it sends this reply, so another session may hold it.
-        if (held.isPresent() || handingOver) {
-            bufferedWrites.ended(end, held.orElse(Messages.endedSlot(end.packet)), now);
+        if (held.isPresent() || phase.isHandingOver()) {
+            bufferedWrites.ended(end, held.orElse(Messages.endedSlot(end.packet())), now);
         }
         if (Messages.status(reply) == Messages.OK) {
             sessions.endedAWrite(end.session());
@@ -827,29 +829,29 @@ public final class RecoveryPolicy {
             }
         }
         forget(end, now);
-        end.client.endpoint.toClient(overtaken ? failOvertaken(end) : reply);
-        held.or(() -> end.slot).ifPresent(slot -> scheduler.forwardDelayed(slot, now));
+        end.client().toClient(overtaken ? failOvertaken(end) : reply);
+        held.or(() -> end.slot()).ifPresent(slot -> scheduler.forwardDelayed(slot, now));
     }
 
     private static void deliver(Request request, Packet reply) {
-        request.client.remove(request);
-        request.client.endpoint.toClient(reply);
+        request.client().remove(request);
+        request.client().toClient(reply);
     }
 
     /** Removes a request and unblocks the requests that it was excluding. */
     private void forget(Request request, long now) {
-        request.client.remove(request);
+        request.client().remove(request);
         scheduler.remove(request);
         chunkRepair.remove(request);
-        request.slot.ifPresent(slot -> {
+        request.slot().ifPresent(slot -> {
             locks.answered(request, slot);
             inheritedLocks.answered(request, slot, false, now);
         });
-        if (request.type == Messages.WRITE_CHUNK) {
-            bufferedWrites.ended(request.session(), request.slot.orElseThrow(), now);
-        } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
-            bufferedWrites.ended(request, Messages.endedSlot(request.packet), now);
-            inheritedLocks.ending(Messages.endedChunk(request.packet), false);
+        if (request.type() == Messages.WRITE_CHUNK) {
+            bufferedWrites.ended(request.session(), request.slot().orElseThrow(), now);
+        } else if (request.type() == Messages.WRITE_CHUNK_END && request.catchingUp()) {
+            bufferedWrites.ended(request, Messages.endedSlot(request.packet()), now);
+            inheritedLocks.ending(Messages.endedChunk(request.packet()), false);
         }
     }
 

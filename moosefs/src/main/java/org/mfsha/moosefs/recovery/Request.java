@@ -11,26 +11,16 @@ final class Request {
     /** The {@link #type} of a request that the proxy does not interpret. */
     static final int OPAQUE = -1;
 
-    final Client client;
-    final Packet packet;
-    final int id;
-    final int type;
-    final long arrivedAt;
-
-    /**
-     * The chunk on which this request is serialized with others. A WRITE_CHUNK_END has one only if its session did not
-     * get the lock through the proxy.
-     */
-    final Optional<Slot> slot;
-
-    /** For a write or its end: whether it may concern data from before the takeover. */
-    final boolean catchingUp;
-
     final Attempts attempts;
 
-    /** The id with which {@link SnapshotReads} has last sent this read; 0 if it has not. */
-    int ownId;
-
+    private final Client client;
+    private final Packet packet;
+    private final int id;
+    private final int type;
+    private final long arrivedAt;
+    private final Optional<Slot> slot;
+    private final boolean catchingUp;
+    private int ownId;
     private boolean inFlight;
     private long forwardedAt;
 
@@ -47,6 +37,67 @@ final class Request {
 
     static Request opaque(Client client, Packet packet, long now) {
         return new Request(client, packet, OPAQUE, Optional.empty(), false, now);
+    }
+
+    /** Returns the connection on which the request has arrived. */
+    Client client() {
+        return client;
+    }
+
+    /** Returns the request as the client has sent it. */
+    Packet packet() {
+        return packet;
+    }
+
+    /** Returns the client's message id. */
+    int id() {
+        return id;
+    }
+
+    /** Returns the type of the message, or {@link #OPAQUE}. */
+    int type() {
+        return type;
+    }
+
+    /** Returns the time of the arrival. */
+    long arrivedAt() {
+        return arrivedAt;
+    }
+
+    /**
+     * Returns the chunk on which this request is serialized with others. A WRITE_CHUNK_END has one only if its session
+     * did not get the lock through the proxy.
+     */
+    Optional<Slot> slot() {
+        return slot;
+    }
+
+    /** Returns whether this is a write, or the end of one, that may concern data from before the takeover. */
+    boolean catchingUp() {
+        return catchingUp;
+    }
+
+    /** Returns the id of the proxy with which this request was last sent; 0 if it was sent with the client's id. */
+    int ownId() {
+        return ownId;
+    }
+
+    /** Sets {@link #ownId}. */
+    void setOwnId(int ownId) {
+        this.ownId = ownId;
+    }
+
+    /**
+     * Returns whether registration had finished when the request was last forwarded. If so, a retry would get the same
+     * reply, so even an error is passed on to the client.
+     */
+    boolean isFinal() {
+        return attempts.isFinal();
+    }
+
+    /** Returns the chunk whose lock a reply grants to this request; 0 if it grants none. */
+    long grantedChunk(Packet reply) {
+        return type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
     }
 
     /** Records that the request is on its way to the master. */

@@ -55,11 +55,12 @@ final class RequestScheduler {
 
     private record BlockedFile(long inode, Opener cause) {}
 
-    final SnapshotReads snapshotReads = new SnapshotReads();
+    final SnapshotReads snapshotReads;
     final OvertakenWrites overtaken;
 
     private final InheritedState inherited;
     private final long startedAt;
+    private final Phase phase;
     private final Sessions sessions;
     private final InheritedLocks inheritedLocks;
     private final ChunkLocks locks;
@@ -78,7 +79,6 @@ final class RequestScheduler {
     private final Map<Long, AppendRisks.File> filesAtRisk = new LinkedHashMap<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
-    private boolean othersAreDirect;
 
     /** Whether a snapshot has had to wait since the last tick. The search for the cause visits all inherited locks. */
     private boolean snapshotsWait;
@@ -95,9 +95,12 @@ final class RequestScheduler {
             MissedInvalidations invalidations,
             Resends resent,
             ChunkRepair chunkRepair,
+            Phase phase,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
+        this.phase = phase;
+        this.snapshotReads = new SnapshotReads(phase);
         this.sessions = sessions;
         this.inheritedLocks = inheritedLocks;
         this.locks = locks;
@@ -133,7 +136,7 @@ final class RequestScheduler {
     /** Queues a request whose reply the proxy has discarded. It does not count towards {@link #delayedTotal}. */
     void requeue(Request request) {
         delayed.add(request);
-        request.slot.ifPresent(slot ->
+        request.slot().ifPresent(slot ->
                 contended.computeIfAbsent(slot, _ -> new LinkedHashSet<>()).add(request));
     }
 
@@ -143,9 +146,9 @@ final class RequestScheduler {
     }
 
     private void dequeue(Request request) {
-        if (delayed.remove(request) && request.slot.isPresent()) {
+        if (delayed.remove(request) && request.slot().isPresent()) {
             contended.computeIfPresent(
-                    request.slot.get(), (_, waiting) -> waiting.remove(request) && waiting.isEmpty() ? null : waiting);
+                    request.slot().get(), (_, waiting) -> waiting.remove(request) && waiting.isEmpty() ? null : waiting);
         }
     }
 
@@ -170,8 +173,8 @@ final class RequestScheduler {
     boolean awaitsRegistration() {
         return delayed.stream()
                 .anyMatch(request -> request.attempts.awaitsRegistration()
-                        || request.type == Messages.REPAIR
-                        || request.type == Messages.CHECK);
+                        || request.type() == Messages.REPAIR
+                        || request.type() == Messages.CHECK);
     }
 
     /**
@@ -179,7 +182,7 @@ final class RequestScheduler {
      * would no longer see the other session release its lock.
      */
     boolean delaysWriteEnd() {
-        return delayed.stream().anyMatch(request -> request.type == Messages.WRITE_CHUNK_END);
+        return delayed.stream().anyMatch(request -> request.type() == Messages.WRITE_CHUNK_END);
     }
 
     long delayedTotal() {
@@ -188,8 +191,8 @@ final class RequestScheduler {
 
     private void noteStalledSessions(long now) {
         delayed.stream()
-                .filter(request -> request.type == Messages.WRITE_CHUNK
-                        && request.catchingUp
+                .filter(request -> request.type() == Messages.WRITE_CHUNK
+                        && request.catchingUp()
                         && (request.attempts.wasRefused() || !registration.writable()))
                 .collect(Collectors.groupingBy(Request::session, Collectors.counting()))
                 .forEach((session, writes) -> sessions.stalled(
@@ -197,17 +200,17 @@ final class RequestScheduler {
     }
 
     private boolean admits(Request request, long now) {
-        if (!request.attempts.isDue(pacingTurn, now) || request.client.refresh.delays(request)) {
+        if (!request.attempts.isDue(pacingTurn, now) || request.client().refresh.delays(request)) {
             return false;
         }
-        boolean ready = switch (request.type) {
+        boolean ready = switch (request.type()) {
             // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
             case Messages.WRITE_CHUNK_END -> !chunkRepair.delaysEnd(request);
             case Messages.TRUNCATE ->
-                Messages.reservesAppend(request.packet)
+                Messages.reservesAppend(request.packet())
                         ? admitsAppend(request, now)
-                        : reachesAllCaches(request, now) && (request.slot.isEmpty() || registration.writable());
+                        : reachesAllCaches(request, now) && (request.slot().isEmpty() || registration.writable());
             case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delays(request, now);
             case Messages.SNAPSHOT, Messages.APPEND_SLICE -> admitsSnapshot(now);
             // Reports a full file system until the space of all chunkservers has been added up.
@@ -218,7 +221,7 @@ final class RequestScheduler {
             default -> true;
         };
         return ready
-                && request.slot.map(slot -> admitsOnChunk(request, slot, now)).orElse(true);
+                && request.slot().map(slot -> admitsOnChunk(request, slot, now)).orElse(true);
     }
 
     private boolean admitsSnapshot(long now) {
@@ -231,15 +234,9 @@ final class RequestScheduler {
     }
 
     private boolean admitsOnChunk(Request request, Slot slot, long now) {
-        return othersAreDirect
+        return phase.isHandingOver()
                 ? locks.hasRoomFor(request, slot)
                 : locks.admits(request, slot) && inheritedLocks.admits(request, slot, now);
-    }
-
-    /** Records that the proxy no longer sees all chunk locks. From now on, requests wait for them in the master. */
-    void othersAreDirect() {
-        othersAreDirect = true;
-        snapshotReads.stop();
     }
 
     /**
@@ -247,15 +244,15 @@ final class RequestScheduler {
      * master does not check who owns a lock, so it would use or release that of another mount.
      */
     boolean needsNewLock(Request request) {
-        return othersAreDirect
+        return phase.isHandingOver()
                 && locks.usesOldLock(request)
-                && (request.type == Messages.WRITE_CHUNK
-                        || Messages.endedSlot(request.packet).index() >= 0);
+                && (request.type() == Messages.WRITE_CHUNK
+                        || Messages.endedSlot(request.packet()).index() >= 0);
     }
 
     private boolean reachesAllCaches(Request request, long now) {
         return now - startedAt >= INVALIDATION_TIMEOUT
-                || !hasOpener(Messages.inode(request.packet), Opener.DISCONNECTED, now);
+                || !hasOpener(Messages.inode(request.packet()), Opener.DISCONNECTED, now);
     }
 
     /**
@@ -333,14 +330,14 @@ final class RequestScheduler {
     }
 
     private boolean admitsAppend(Request request, long now) {
-        long inode = Messages.inode(request.packet);
+        long inode = Messages.inode(request.packet());
         return !overtaken.isFenced(request.session(), inode, now)
                 && (isSettled(request, now) || mustOvertake(request, now));
     }
 
     /** Returns whether this append need not wait for any write to its file from before the takeover. */
     private boolean isSettled(Request request, long now) {
-        long inode = Messages.inode(request.packet);
+        long inode = Messages.inode(request.packet());
         return hasAllReservations(inode) || overtaken.wasAppendedEarly(inode) || hasFinalLength(request, now);
     }
 
@@ -350,19 +347,19 @@ final class RequestScheduler {
      * ({@link OvertakenWrites}).
      */
     private boolean mustOvertake(Request request, long now) {
-        long inode = Messages.inode(request.packet);
+        long inode = Messages.inode(request.packet());
         return sessions.haveHadTimeToReconnect(now)
                 && overtaken.hasRoomFor(inode)
                 && !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions)
                 && !hasOpener(inode, Opener.PENDING_AND_PRESENT, now)
-                && (request.client.delayedAppends() > MAX_WAITING_APPENDS || !hasOpener(inode, Opener.PENDING, now));
+                && (request.client().delayedAppends() > MAX_WAITING_APPENDS || !hasOpener(inode, Opener.PENDING, now));
     }
 
     /** Returns whether the file's length covers every offset that the previous master reserved. */
     private boolean hasFinalLength(Request request, long now) {
-        long inode = Messages.inode(request.packet);
+        long inode = Messages.inode(request.packet());
         return !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
                 && !inheritedLocks.delaysAppends(inode, sessions)
@@ -392,7 +389,7 @@ final class RequestScheduler {
     }
 
     private void reconsider(Request request, long now) {
-        request.client.isolate(() -> {
+        request.client().isolate(() -> {
             if (admits(request, now)) {
                 dequeue(request);
                 forward(request, now);
@@ -403,18 +400,18 @@ final class RequestScheduler {
     private void forward(Request request, long now) {
         request.forwarded(now);
         request.attempts.forwarded(registration);
-        Packet packet = request.packet;
+        Packet packet = request.packet();
         // Writes to a chunk wait while a recorded read of it is in flight. A read-only session must not be able to
         // delay writers, so its reads are not recorded.
-        if (!request.client.isReadOnly()) {
-            request.slot.ifPresent(slot -> locks.forwarded(request, slot));
+        if (!request.client().isReadOnly()) {
+            request.slot().ifPresent(slot -> locks.forwarded(request, slot));
         }
         if (needsNewLock(request)) {
             packet = request.continuesWrite()
                     ? Messages.withoutContinuation(packet)
-                    : Messages.chunkQuery(request.id, Messages.endedSlot(packet));
-        } else if (request.type == Messages.WRITE_CHUNK) {
-            if (inheritedLocks.takesOver(request, request.slot.orElseThrow())) {
+                    : Messages.chunkQuery(request.id(), Messages.endedSlot(packet));
+        } else if (request.type() == Messages.WRITE_CHUNK) {
+            if (inheritedLocks.takesOver(request, request.slot().orElseThrow())) {
                 packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
             }
             // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
@@ -422,12 +419,12 @@ final class RequestScheduler {
             if (request.attempts.wasDeniedSpace() && !registration.spaceKnown()) {
                 packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
             }
-        } else if (request.type == Messages.SNAPSHOT || request.type == Messages.APPEND_SLICE) {
+        } else if (request.type() == Messages.SNAPSHOT || request.type() == Messages.APPEND_SLICE) {
             inheritedLocks.snapshotForwarded();
             snapshotReads.enable();
-        } else if (request.type == Messages.WRITE_CHUNK_END && request.catchingUp) {
-            packet = invalidations.forwardEnd(packet, request.client.refresh.coversAllFiles());
-        } else if (request.type == Messages.READ_CHUNK) {
+        } else if (request.type() == Messages.WRITE_CHUNK_END && request.catchingUp()) {
+            packet = invalidations.forwardEnd(packet, request.client().refresh.coversAllFiles());
+        } else if (request.type() == Messages.READ_CHUNK) {
             packet = snapshotReads.forward(request, now);
         } else if (request.reservesAppend()) {
             long inode = Messages.inode(packet);

@@ -35,7 +35,7 @@ final class Resends {
 
     private final Sessions sessions;
     private final boolean repliesDelivered;
-    private final long startedAt;
+    private final Phase phase;
     private final NameRequests requests;
     private final RecordedReplies recorded;
     private final UnrecordedOperations unrecorded;
@@ -55,10 +55,10 @@ final class Resends {
      *
      * @param repliesDelivered whether the previous master sent the replies to all changes before it stopped
      */
-    Resends(UnansweredChanges changes, boolean repliesDelivered, Sessions sessions, long now) {
+    Resends(UnansweredChanges changes, boolean repliesDelivered, Sessions sessions, Phase phase) {
         this.sessions = sessions;
         this.repliesDelivered = repliesDelivered;
-        this.startedAt = now;
+        this.phase = phase;
         this.requests = new NameRequests(changes.roots());
         this.recorded = new RecordedReplies(changes.recorded(), requests, sessions);
         this.unrecorded = new UnrecordedOperations(changes.unrecorded(), sessions);
@@ -96,7 +96,8 @@ final class Resends {
 
     /** Records that the connection resumes a session. Only such connections resend requests. */
     void resumed(Client client, long now) {
-        if (!repliesDelivered || now - startedAt >= PROMPT_RECONNECTION || absentBefore.contains(client.session())) {
+        if (!repliesDelivered || phase.sinceTakeover(now) >= PROMPT_RECONNECTION
+                || absentBefore.contains(client.session())) {
             unrecorded.add(client);
         } else {
             recorded.forget(client.session());
@@ -149,11 +150,11 @@ final class Resends {
      * could follow it, and be mistaken for a resent one.
      */
     boolean delays(Request request, long now) {
-        return switch (request.type) {
+        return switch (request.type()) {
             case Messages.LOOKUP, Messages.TRASH_LOOKUP ->
-                requests.lookedUp(request.packet, request.session())
+                requests.lookedUp(request.packet(), request.session())
                         .filter(name -> recorded.delaysLookup(request, name, now)
-                                || unrecorded.delaysLookup(request.client, name, now))
+                                || unrecorded.delaysLookup(request.client(), name, now))
                         .isPresent();
             case Messages.STATFS -> recorded.delaysStatfs(request, now);
             default -> false;
@@ -162,10 +163,10 @@ final class Resends {
 
     /** Handles any reply. Returns whether it answers a lookup that must wait after all, and be repeated later. */
     boolean discardsReply(Request request, Packet reply, long now) {
-        if (request.type == Messages.STATFS) {
+        if (request.type() == Messages.STATFS) {
             recorded.onStatfsReply(request.session());
         }
-        return requests.lookedUp(request.packet, request.session())
+        return requests.lookedUp(request.packet(), request.session())
                 .filter(name -> recorded.discardsReply(request, name, reply, now))
                 .isPresent();
     }

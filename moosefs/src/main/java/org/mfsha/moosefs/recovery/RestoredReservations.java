@@ -25,12 +25,12 @@ final class RestoredReservations {
     /** Records a client's request. A truncation to the end of a reservation causes an equal, real notification. */
     void requested(Request request) {
         if (request.truncates()) {
-            endByInode.remove(Messages.inode(request.packet), Messages.newLength(request.packet));
+            endByInode.remove(Messages.inode(request.packet()), Messages.newLength(request.packet()));
         }
     }
 
-    /** Records that the proxy no longer sees all truncations. */
-    void othersAreDirect() {
+    /** Forgets the reservations. Call this when the proxy no longer sees all truncations. */
+    void clear() {
         endByInode.clear();
     }
 

@@ -26,34 +26,36 @@ final class SnapshotReads {
     private record Read(Request request, long repeatAt) {}
 
     private final Map<Integer, Read> inFlight = new LinkedHashMap<>();
+    private final Phase phase;
     private long sent;
     private boolean enabled;
-    private boolean stopped;
+
+    SnapshotReads(Phase phase) {
+        this.phase = phase;
+    }
 
     /** Records that a locked chunk may belong to several files from now on. */
     void enable() {
         enabled = true;
     }
 
-    /** Leaves further reads unchanged, because one with an id of the proxy delays the handover of its client. */
-    void stop() {
-        stopped = true;
-    }
-
-    /** Returns the message to send to the master for a READ_CHUNK request. */
+    /**
+     * Returns the message to send to the master for a READ_CHUNK request. It is unchanged during the handover, which a
+     * read with an id of the proxy would delay.
+     */
     Packet forward(Request read, long now) {
-        if (!enabled || stopped) {
-            return read.packet;
+        if (!enabled || phase.isHandingOver()) {
+            return read.packet();
         }
         int id = FIRST_ID + (int) (sent++ % ID_COUNT);
         inFlight.put(id, new Read(read, now + REPEAT_INTERVAL));
-        read.ownId = id;
-        return withId(read.packet, id);
+        read.setOwnId(id);
+        return withId(read.packet(), id);
     }
 
     /** Forgets a request whose reply is no longer needed. */
     void remove(Request request) {
-        inFlight.remove(request.ownId);
+        inFlight.remove(request.ownId());
     }
 
     /** Returns a message from the master with the client's own id; empty if it is a reply that is no longer needed. */
@@ -63,8 +65,8 @@ final class SnapshotReads {
             return Optional.of(reply);
         }
         return Optional.ofNullable(inFlight.get(id))
-                .filter(read -> read.request.client.equals(client) && inFlight.remove(id, read) && isCurrent(read))
-                .map(read -> withId(reply, read.request.id));
+                .filter(read -> read.request.client().equals(client) && inFlight.remove(id, read) && isCurrent(read))
+                .map(read -> withId(reply, read.request.id()));
     }
 
     /** Repeats the reads that have been unanswered for {@link #REPEAT_INTERVAL}. */
@@ -74,13 +76,13 @@ final class SnapshotReads {
             if (now - read.repeatAt < 0) {
                 return read;
             }
-            read.request.send(withId(read.request.packet, id));
+            read.request.send(withId(read.request.packet(), id));
             return new Read(read.request, now + REPEAT_INTERVAL);
         });
     }
 
     private static boolean isCurrent(Read read) {
-        return read.request.client.request(read.request.id).equals(Optional.of(read.request));
+        return read.request.client().request(read.request.id()).equals(Optional.of(read.request));
     }
 
     private static Packet withId(Packet message, int id) {

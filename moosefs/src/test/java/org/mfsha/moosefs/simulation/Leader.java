@@ -61,7 +61,6 @@ final class Leader {
     private Registration.Progress progress = Registration.Progress.NONE;
     private OptionalLong drainingSince = OptionalLong.empty();
     private long lastMessageAt;
-    private boolean handingOver;
 
     Leader(
             Simulation simulation,
@@ -111,7 +110,7 @@ final class Leader {
         if (connection.isProxied()) {
             clients.put(connection, client);
         }
-        if (handingOver) {
+        if (policy.isHandingOver()) {
             simulation.count("returns after the handover");
             lateMounts.add(connection.mount);
         }
@@ -131,7 +130,7 @@ final class Leader {
 
     /** Reports an append as the interposer does, which leaves repetitions out. */
     void appended(long session, long inode) {
-        if (handingOver
+        if (policy.isHandingOver()
                 && !policy.sessionsWithUnknownReservations(events.now()).isEmpty()
                 && reportedAppends.add(List.of(session, inode))) {
             policy.appended(session, inode, events.now());
@@ -145,13 +144,13 @@ final class Leader {
 
     /** Returns whether the handover has started, and the mount had had its time to reconnect. */
     boolean hasStoppedAwaiting(Mount mount) {
-        return handingOver
+        return policy.isHandingOver()
                 && (!predecessor.clients.contains(mount.session)
                         || events.now() - master.startedAt >= 15 * Events.SECOND);
     }
 
     boolean isHandingOver() {
-        return handingOver;
+        return policy.isHandingOver();
     }
 
     /** Returns what a standby fetches. */
@@ -222,9 +221,8 @@ final class Leader {
             policy.suspended(Duration.ofNanos(now - suspendedAt.getAsLong()), now);
         } else {
             policy.tick(progress, now);
-            if (!handingOver && policy.isRecovered(now)) {
+            if (!policy.isHandingOver() && policy.isRecovered(now)) {
                 events.trace(0, () -> "the handover starts");
-                handingOver = true;
                 policy.startHandover(now);
             }
         }
@@ -238,7 +236,7 @@ final class Leader {
     }
 
     boolean hasFinished() {
-        return handingOver && clients.isEmpty();
+        return policy.isHandingOver() && clients.isEmpty();
     }
 
     String waitingFor() {
@@ -258,7 +256,7 @@ final class Leader {
 
     /** Returns the sessions for which a switchover cannot carry all reservations over. */
     Set<Long> sessionsWithUnknownReservations() {
-        return handingOver ? policy.sessionsWithUnknownReservations(events.now()) : notCarriedOver;
+        return policy.isHandingOver() ? policy.sessionsWithUnknownReservations(events.now()) : notCarriedOver;
     }
 
     /** Adds the peers that this leader still awaits, and the outage that its clients may not have overcome. */
@@ -268,7 +266,7 @@ final class Leader {
         if (!progress.finished()) {
             servers.addAll(awaitedChunkservers);
         }
-        if (!handingOver) {
+        if (!policy.isHandingOver()) {
             sessions.addAll(predecessor.clients);
         }
         long earlierOutage = policy.unresolvedOutage(events.now()).toNanos();

@@ -128,7 +128,6 @@ final class ProxyLoop {
     private OptionalLong suspendedAt = OptionalLong.empty();
     private OptionalLong lacksDescriptorsSince = OptionalLong.empty();
     private OptionalLong returningSince = OptionalLong.empty();
-    private boolean handingOver;
     private boolean hasLostReports;
     private boolean hasFailed;
     private long retainedBytes;
@@ -155,7 +154,7 @@ final class ProxyLoop {
         this.host = host;
         this.awaitedClients = new ArrayList<>(formerClients);
         this.maxDescriptors = host.maxDescriptors();
-        this.report = ProxyReport.of(policy, false, 0, surveyedAt);
+        this.report = ProxyReport.of(policy, 0, surveyedAt);
         this.absentMounts = policy.absentMounts(surveyedAt);
         this.poller = new Poller<>();
         this.context = new ProxyConnection.Context(
@@ -318,7 +317,7 @@ final class ProxyLoop {
 
     /** The policy must know the appends of mfsmaster's earlier iterations before it sees a reply to a late mount. */
     private void receiveAppends() {
-        if (handingOver) {
+        if (policy.isHandingOver()) {
             receiveEvents();
         }
     }
@@ -405,7 +404,7 @@ final class ProxyLoop {
     private void countReconnection(ProxyConnection connection) {
         long session = connection.session();
         InetAddress address = connection.host();
-        if (handingOver) {
+        if (policy.isHandingOver()) {
             LOG.log(
                     resumedSessions.add(session) ? Level.INFO : Level.DEBUG,
                     "recovering the late mount on {0} (session {1})",
@@ -459,8 +458,7 @@ final class ProxyLoop {
     private void advance(long now) {
         policy.updatePacing(pacing.turn());
         policy.tick(host.registration(), now);
-        if (!handingOver && policy.isRecovered(now)) {
-            handingOver = true;
+        if (!policy.isHandingOver() && policy.isRecovered(now)) {
             resumedSessions.clear(); // From now on it has the late mounts, each of which is logged once.
             policy.startHandover(now);
             survey(now);
@@ -475,7 +473,7 @@ final class ProxyLoop {
         surveyedAt = now;
         absentMounts = policy.absentMounts(now);
         waitingFor = policy.pendingWork(now).findFirst();
-        if (!handingOver && host.isOverloaded()) {
+        if (!policy.isHandingOver() && host.isOverloaded()) {
             policy.turnedAway(now);
         }
         if (waitingFor.isPresent() && now - reportedAt >= REPORT_INTERVAL) {
@@ -507,7 +505,7 @@ final class ProxyLoop {
     private void publish(long now) {
         List<AppendRisks.File> knownRisks = report.appendRisks().files();
         int logged = report.resends().failed().size();
-        report = ProxyReport.of(policy, handingOver, connections.size(), now);
+        report = ProxyReport.of(policy, connections.size(), now);
         report.resends().failed().stream()
                 .skip(logged)
                 .forEach(request -> LOG.log(

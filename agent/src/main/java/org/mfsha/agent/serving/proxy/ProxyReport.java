@@ -29,7 +29,8 @@ record ProxyReport(
     static final ProxyReport NONE =
             new ProxyReport(false, 0, 0, 0, 0, 0, 0, AppendRisks.NONE, ResendReport.NONE, Duration.ZERO, Set.of());
 
-    static ProxyReport of(RecoveryPolicy policy, boolean handingOver, int connections, long now) {
+    static ProxyReport of(RecoveryPolicy policy, int connections, long now) {
+        boolean handingOver = policy.isHandingOver();
         return new ProxyReport(
                 handingOver,
                 connections,
