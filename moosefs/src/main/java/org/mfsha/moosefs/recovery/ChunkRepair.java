@@ -109,7 +109,7 @@ final class ChunkRepair {
     }
 
     private final InheritedState inherited;
-    private final InheritedLocks inheritedLocks;
+    private final LockView locks;
     private final boolean changelogComplete;
     private final Set<Slot> recentlyWritten;
     private final Map<Slot, Long> emptyChunks = new HashMap<>();
@@ -124,9 +124,9 @@ final class ChunkRepair {
 
     private Optional<Long> firstQueryAt = Optional.empty();
 
-    ChunkRepair(InheritedState inherited, InheritedLocks inheritedLocks, boolean changelogComplete) {
+    ChunkRepair(InheritedState inherited, LockView locks, boolean changelogComplete) {
         this.inherited = inherited;
-        this.inheritedLocks = inheritedLocks;
+        this.locks = locks;
         this.changelogComplete = changelogComplete;
         recentlyWritten = inherited.recentWrites().stream()
                 .map(write -> new Slot(write.inode(), write.index()))
@@ -263,7 +263,7 @@ final class ChunkRepair {
         boolean unwritten = diagnosis.allChunkservers
                 || (changelogComplete
                         && diagnosis.allRequested
-                        && !inheritedLocks.affects(inode)
+                        && !locks.mayHaveOwner(inode)
                         && inherited.openers(inode).limit(2).toList().equals(List.of(request.session())));
         boolean hasNoData = unwritten && diagnosis.unexplained == 0 && unwrittenFiles.contains(inode);
         // The master would refuse the REPAIR of a read-only session, which must not be able to delay a write.

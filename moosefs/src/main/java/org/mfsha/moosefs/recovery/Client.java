@@ -77,12 +77,6 @@ public final class Client {
 
     final CacheRefresh refresh;
 
-    /**
-     * Whether the proxy may use this connection to unlock chunks. It becomes false when the master refuses an unlock,
-     * which means that the export does not permit writes.
-     */
-    boolean mayUnlock = true;
-
     /** Whether the mount may still resend requests, or has yet to apply its invalidations. */
     boolean recovering;
 

@@ -365,11 +365,8 @@ final class InheritedLocks {
         return byChunk.containsKey(lock.write.chunkId());
     }
 
-    /**
-     * Returns whether appends to the file must wait for the owner of an inherited lock. Unlike {@link #affects}, this
-     * ignores the sessions that had disconnected before the lock was granted.
-     */
-    boolean delaysAppends(long inode, Sessions sessions) {
+    /** See {@link LockView#hasLikelyOwner}. */
+    boolean hasLikelyOwner(long inode, Sessions sessions) {
         return awaitedLocks(inode, sessions).findAny().isPresent();
     }
 
@@ -383,25 +380,18 @@ final class InheritedLocks {
      * reconnections.
      */
     private static boolean hasLikelyOwner(Lock lock, Sessions sessions) {
-        long grantedAt = lock.expiresAt - ChunkLocks.LOCK_TIMEOUT;
+        long grantedAt = lock.expiresAt - GrantedLocks.LOCK_TIMEOUT;
         return lock.possibleOwners.stream()
                 .anyMatch(session -> !lock.write.isLocated() || !sessions.hasDepartedBefore(session, grantedAt));
     }
 
-    /**
-     * Returns whether all locks that delay appends to the file can only belong to absent sessions. A connected session
-     * is not ruled out by its silence: it may send its buffered data to the chunkservers for a minute without a request
-     * to the master.
-     */
+    /** See {@link LockView#awaitsOnly}. */
     boolean awaitsOnly(Predicate<Long> isAbsent, long inode, Sessions sessions) {
         return awaitedLocks(inode, sessions)
                 .allMatch(lock -> lock.possibleOwners.stream().allMatch(isAbsent));
     }
 
-    /**
-     * Returns the time by which the owners of the file's inherited locks have certainly aborted their writes. Returns
-     * {@code now} if no such lock delays appends.
-     */
+    /** See {@link LockView#writesAbortedAt}. */
     long writesAbortedAt(long inode, Sessions sessions, long now) {
         return now
                 + awaitedLocks(inode, sessions)
@@ -410,10 +400,7 @@ final class InheritedLocks {
                         .orElse(0);
     }
 
-    /**
-     * Returns whether the proxy has stopped waiting for the owner of an inherited lock in this file, although that
-     * owner may still be writing.
-     */
+    /** See {@link LockView#hasTimedOut}. */
     boolean hasTimedOut(long inode, long now) {
         return locksIn(inode)
                 .anyMatch(lock -> timedOut.contains(lock.write.chunkId()) && now - lock.writeAbortedAt < 0);

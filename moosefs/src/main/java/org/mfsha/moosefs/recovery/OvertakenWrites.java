@@ -19,8 +19,7 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * and reports the error at the next write, fsync or close (writedata.c, write_job_end).
  *
  * <p>Data that the mount sends to the chunkservers under a lock of the previous master does no harm. The new appender
- * either waits for that lock, or takes it over, after which the chunkservers reject the former owner's data
- * ({@link InheritedLocks}).
+ * either waits for that lock, or takes it over, after which the chunkservers reject the former owner's data.
  */
 final class OvertakenWrites {
     /**
@@ -47,7 +46,7 @@ final class OvertakenWrites {
 
     private final InheritedState inherited;
     private final Sessions sessions;
-    private final ChunkLocks locks;
+    private final LockView locks;
     private final Map<Long, Overtaking> files = new HashMap<>();
 
     /** For each session of the previous master that has reconnected, the number of sessions that did so before it. */
@@ -66,7 +65,7 @@ final class OvertakenWrites {
     private int pairs;
     private long ownersGoneAt;
 
-    OvertakenWrites(InheritedState inherited, Sessions sessions, ChunkLocks locks, long now) {
+    OvertakenWrites(InheritedState inherited, Sessions sessions, LockView locks, long now) {
         this.inherited = inherited;
         this.sessions = sessions;
         this.locks = locks;

@@ -1,9 +1,7 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -69,19 +67,16 @@ public final class RecoveryPolicy {
     private final InheritedState inherited;
     private final Phase phase;
     private final Sessions sessions;
-    private final InheritedLocks inheritedLocks;
     private final MissedInvalidations missedInvalidations;
     private final RequestScheduler scheduler;
     private final ChunkRepair chunkRepair;
     private final UndoneWrites undone;
     private final RestoredReservations restored;
     private final Resends resent;
-    private final ChunkLocks locks = new ChunkLocks();
+    private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
     private final LateMounts late;
     private final Set<Client> clients = new LinkedHashSet<>();
-    private final Map<Client, Long> unlocksInFlight = new HashMap<>();
-    private final Deque<InheritedLocks.Lock> dueUnlocks = new ArrayDeque<>();
     private final Map<Long, Integer> connectionsBySession = new HashMap<>();
 
     /**
@@ -113,21 +108,19 @@ public final class RecoveryPolicy {
         this.sessions = new Sessions(previous.outage(), now);
         this.resent = new Resends(
                 inherited.changes(), previous.evidence().contains(Evidence.REPLIES_DELIVERED), sessions, phase);
-        this.inheritedLocks = new InheritedLocks(inherited, changelogComplete, now);
+        this.locks = new ChunkLocks(inherited, changelogComplete, sessions, phase, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
-        this.chunkRepair = new ChunkRepair(inherited, inheritedLocks, changelogComplete);
+        this.chunkRepair = new ChunkRepair(inherited, locks, changelogComplete);
         this.undone = new UndoneWrites(inherited, now);
         this.restored = new RestoredReservations(previous.restored());
         this.scheduler = new RequestScheduler(
                 inherited,
                 sessions,
-                inheritedLocks,
                 locks,
                 bufferedWrites,
                 missedInvalidations,
                 resent,
                 chunkRepair,
-                phase,
                 now);
         scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
@@ -300,7 +293,7 @@ public final class RecoveryPolicy {
         resent.remove(client);
         connectionsBySession.computeIfPresent(client.session(), (_, count) -> count > 1 ? count - 1 : null);
         client.requests().forEach(request -> client.isolate(() -> forget(request, now)));
-        Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunk -> inheritedLocks.ending(chunk, false));
+        locks.remove(client);
     }
 
     /**
@@ -312,7 +305,7 @@ public final class RecoveryPolicy {
         if (!Messages.expectsReply(packet.type(), Messages.id(packet))) {
             if (Client.closesSession(packet)) {
                 sessions.closed(client.session(), now);
-                inheritedLocks.unmounted(client.session());
+                locks.unmounted(client.session());
                 late.remove(client.session());
             }
             client.endpoint().toMaster(packet);
@@ -357,7 +350,7 @@ public final class RecoveryPolicy {
     public void onReply(Client client, Packet reply, long now) {
         client.received(reply);
         if (!restored.isAnnouncedBy(reply) && !client.refresh.onReply(reply, now)) {
-            scheduler.snapshotReads.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
+            locks.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
         }
     }
 
@@ -365,7 +358,7 @@ public final class RecoveryPolicy {
         int id = Messages.id(reply);
         Optional<Request> request = client.request(id).filter(Request::isInFlight);
         if (id == Client.UNLOCK_ID) {
-            onUnlockReply(client, reply, now);
+            locks.onUnlockReply(client, reply, slot -> scheduler.forwardDelayed(slot, now));
         } else if (request.isPresent()) {
             onReply(request.get(), reply, now);
         } else {
@@ -398,10 +391,7 @@ public final class RecoveryPolicy {
         scheduler.overtaken.expire(now);
         clients.forEach(client -> client.isolate(() -> advanceRecovery(client, now)));
         scheduler.forwardDelayed(now);
-        scheduler.snapshotReads.repeat(now);
-        dueUnlocks.clear();
-        dueUnlocks.addAll(inheritedLocks.expire(sessions, progress, now));
-        clients.forEach(this::unlockNext);
+        locks.resolve(progress, clients, now);
         if (phase.isHandingOver()) {
             late.expire(now);
             List.copyOf(clients)
@@ -485,11 +475,10 @@ public final class RecoveryPolicy {
      * the takeover.
      */
     private boolean awaitsClients(long now) {
-        return !inheritedLocks.isEmpty()
+        return locks.delaysHandover(scheduler.delayed())
                 || !bufferedWrites.isEmpty()
                 || undone.awaited(now).findAny().isPresent()
                 || scheduler.overtaken.awaitsWrites(now)
-                || scheduler.delaysWriteEnd()
                 // The proxy must see the result of a resent write. Otherwise it could not report to the next leader how
                 // long the client sleeps before another retry (see unresolvedOutage).
                 || clients.stream().anyMatch(Client::hasResentWrite)
@@ -546,7 +535,7 @@ public final class RecoveryPolicy {
         return Stream.of(
                         absent,
                         resentWrites,
-                        inheritedLocks.describe(now),
+                        locks.pendingWork(now),
                         scheduler.overtaken.describe(now),
                         bufferedWrites.describe(),
                         undone.awaited(now),
@@ -587,7 +576,7 @@ public final class RecoveryPolicy {
     private boolean needsProxy(Request request) {
         return !request.isInFlight()
                 || chunkRepair.isQuerying(request)
-                || scheduler.needsNewLock(request)
+                || locks.needsNewLock(request)
                 || (request.slot().isPresent() && !request.isFinal());
     }
 
@@ -663,36 +652,20 @@ public final class RecoveryPolicy {
             return Request.opaque(client, packet, now);
         }
         long session = client.session();
-        Optional<Slot> slot = Messages.slot(packet);
-        boolean wasLocked = slot.isPresent() && inheritedLocks.requested(session, packet, slot.get());
-        boolean catchingUp = false;
-        if (packet.type() == Messages.WRITE_CHUNK) {
-            catchingUp = wasLocked
-                    || sessions.isCatchingUp(session, now)
-                    || bufferedWrites.awaitsRetry(Messages.inode(packet));
-        } else if (packet.type() == Messages.WRITE_CHUNK_END && !locks.isHeld(session, Messages.endedChunk(packet))) {
-            // The master does not check which session ends a write, so this request would release any lock on the
-            // chunk. It must therefore wait while another session holds the lock. It must also wait while another
-            // request for the chunk is in flight, because the master may already have locked the chunk for that
-            // request.
-            long chunkId = Messages.endedChunk(packet);
-            slot = inheritedLocks.slotOf(chunkId).or(() -> locks.slotOf(chunkId));
-            if (slot.isEmpty() && inheritedLocks.areAllLocated()) {
-                slot = Optional.of(Messages.endedSlot(packet)).filter(locks::isUnlocked);
-            }
-            catchingUp = (phase.sinceTakeover(now) < ChunkLocks.LOCK_TIMEOUT || client.recovering)
-                    && inherited.isOpen(session, Messages.inode(packet));
-        }
+        Optional<Slot> slot = locks.slotOf(session, packet);
+        boolean catchingUp = locks.arrived(session, packet, client.recovering, now)
+                || (packet.type() == Messages.WRITE_CHUNK
+                        && (sessions.isCatchingUp(session, now) || bufferedWrites.awaitsRetry(Messages.inode(packet))));
         return new Request(client, packet, packet.type(), slot, catchingUp, now);
     }
 
     private void noteArrival(Request request) {
         chunkRepair.requested(request);
+        locks.requested(request);
         restored.requested(request);
         if (request.type() == Messages.WRITE_CHUNK) {
             trackBufferedWrite(request, request.slot().orElseThrow());
         } else if (request.catchingUp()) {
-            inheritedLocks.ending(Messages.endedChunk(request.packet()), true);
             trackBufferedWrite(request, Messages.endedSlot(request.packet()));
         }
     }
@@ -714,10 +687,12 @@ public final class RecoveryPolicy {
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }
-        } else if (request.type() == Messages.WRITE_CHUNK_END && reply.type() == Messages.CHECK + 1) {
-            onChunkOfEnd(request, reply, now);
-        } else if (request.type() == Messages.WRITE_CHUNK_END && reply.type() == Messages.WRITE_CHUNK + 1) {
-            onLockForEnd(request, reply, now);
+        } else if (locks.isForLateEnd(request, reply)) {
+            switch (locks.continueLateEnd(request, reply)) {
+                case CONTINUED -> {}
+                case REFUSED -> scheduler.retryLater(request, reply, now);
+                case FAILED -> failEnd(request, now);
+            }
         } else if (request.type() == Request.OPAQUE || reply.type() != request.type() + 1) {
             forget(request, now);
             request.client().toClient(reply);
@@ -734,35 +709,9 @@ public final class RecoveryPolicy {
         }
     }
 
-    /**
-     * Requests the lock for the end of a write that {@link RequestScheduler#needsNewLock}, unless the file has lost the
-     * written chunk. The master would then create an empty one, and {@code fsync} would confirm data that is gone. A
-     * duplicate of the written chunk has a higher id. CHECK fails for a file outside the mounted directory.
-     */
-    private void onChunkOfEnd(Request end, Packet reply, long now) {
-        long written = Messages.endedChunk(end.packet());
-        if (Messages.queriedChunk(reply).orElse(written) < written) {
-            failEnd(end, now);
-        } else {
-            end.send(Messages.lockFor(end.packet()));
-        }
-    }
-
     private void failEnd(Request end, long now) {
         forget(end, now);
         end.client().toClient(Messages.error(end.type(), end.id(), Messages.EIO));
-    }
-
-    /** Continues with the end of a write for which {@link #onChunkOfEnd} has requested a lock. */
-    private void onLockForEnd(Request end, Packet reply, long now) {
-        long granted = Messages.grantedChunk(reply);
-        if (granted != 0) {
-            end.send(Messages.withEndedChunk(end.packet(), granted));
-        } else if (Messages.isRetriedByClient(reply)) {
-            scheduler.retryLater(end, reply, now);
-        } else {
-            failEnd(end, now);
-        }
     }
 
     /**
@@ -788,8 +737,7 @@ public final class RecoveryPolicy {
 
     private void onChunkReply(Request request, Slot slot, Packet reply, long now) {
         long granted = request.type() == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
-        locks.answered(request, slot);
-        inheritedLocks.answered(request, slot, granted != 0, now);
+        locks.answered(request, granted, now);
         boolean premature = Messages.isPremature(reply);
         boolean querying = premature && !phase.isHandingOver() && chunkRepair.starts(request, reply, now);
         if (premature && !request.isFinal()) {
@@ -799,7 +747,6 @@ public final class RecoveryPolicy {
             chunkRepair.remove(request);
             if (granted != 0) {
                 chunkRepair.granted(slot);
-                locks.granted(slot, request.session(), granted, now);
                 bufferedWrites.granted(request.session(), slot, now);
                 missedInvalidations.written(request.session(), slot, granted);
             } else if (request.type() == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
@@ -815,18 +762,14 @@ public final class RecoveryPolicy {
     }
 
     private void onWriteEnded(Request end, Packet reply, long now) {
-        long chunkId = Messages.endedChunk(end.packet());
         boolean overtaken = isOvertakenMeanwhile(end, Messages.endedSlot(end.packet()));
-        Optional<Slot> held = locks.release(end.session(), chunkId);
+        Optional<Slot> held = locks.ended(end, reply);
         // The master grants the lock to a waiting request before it sends this reply, so another session may hold it.
         if (held.isPresent() || phase.isHandingOver()) {
             bufferedWrites.ended(end, held.orElse(Messages.endedSlot(end.packet())), now);
         }
         if (Messages.status(reply) == Messages.OK) {
             sessions.endedAWrite(end.session());
-            if (held.isEmpty()) {
-                inheritedLocks.ended(end);
-            }
         }
         forget(end, now);
         end.client().toClient(overtaken ? failOvertaken(end) : reply);
@@ -843,46 +786,12 @@ public final class RecoveryPolicy {
         request.client().remove(request);
         scheduler.remove(request);
         chunkRepair.remove(request);
-        request.slot().ifPresent(slot -> {
-            locks.answered(request, slot);
-            inheritedLocks.answered(request, slot, false, now);
-        });
+        locks.remove(request, now);
         if (request.type() == Messages.WRITE_CHUNK) {
             bufferedWrites.ended(request.session(), request.slot().orElseThrow(), now);
         } else if (request.type() == Messages.WRITE_CHUNK_END && request.catchingUp()) {
             bufferedWrites.ended(request, Messages.endedSlot(request.packet()), now);
-            inheritedLocks.ending(Messages.endedChunk(request.packet()), false);
         }
     }
 
-    /**
-     * Unlocks the next due chunk through this client, if it may write. The master does not check which session ends a
-     * write (fs_writeend).
-     */
-    private void unlockNext(Client client) {
-        boolean usable = !client.isReadOnly() && client.mayUnlock;
-        while (usable && !dueUnlocks.isEmpty() && !unlocksInFlight.containsKey(client)) {
-            InheritedLocks.Lock lock = dueUnlocks.remove();
-            if (inheritedLocks.mayUnlock(lock)) {
-                long chunkId = lock.write.chunkId();
-                unlocksInFlight.put(client, chunkId);
-                inheritedLocks.ending(chunkId, true);
-                client.toMaster(Messages.unlock(Client.UNLOCK_ID, chunkId));
-            }
-        }
-    }
-
-    private void onUnlockReply(Client client, Packet reply, long now) {
-        Optional.ofNullable(unlocksInFlight.remove(client)).ifPresent(chunkId -> {
-            if (Messages.isWriteForbidden(reply)) {
-                client.mayUnlock = false;
-                inheritedLocks.ending(chunkId, false);
-            } else {
-                Optional<Slot> slot = inheritedLocks.slotOf(chunkId);
-                inheritedLocks.unlocked(chunkId);
-                slot.ifPresent(unlocked -> scheduler.forwardDelayed(unlocked, now));
-                unlockNext(client);
-            }
-        });
-    }
 }

@@ -1,6 +1,8 @@
 package org.mfsha.moosefs.recovery;
 
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,14 +57,11 @@ final class RequestScheduler {
 
     private record BlockedFile(long inode, Opener cause) {}
 
-    final SnapshotReads snapshotReads;
     final OvertakenWrites overtaken;
 
     private final InheritedState inherited;
     private final long startedAt;
-    private final Phase phase;
     private final Sessions sessions;
-    private final InheritedLocks inheritedLocks;
     private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
     private final MissedInvalidations invalidations;
@@ -80,38 +79,27 @@ final class RequestScheduler {
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
 
-    /** Whether a snapshot has had to wait since the last tick. The search for the cause visits all inherited locks. */
-    private boolean snapshotsWait;
-
     private OptionalLong pacingTurn = OptionalLong.empty();
     private Set<Long> carriedOver = Set.of();
 
     RequestScheduler(
             InheritedState inherited,
             Sessions sessions,
-            InheritedLocks inheritedLocks,
             ChunkLocks locks,
             BufferedWrites bufferedWrites,
             MissedInvalidations invalidations,
             Resends resent,
             ChunkRepair chunkRepair,
-            Phase phase,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
-        this.phase = phase;
-        this.snapshotReads = new SnapshotReads(phase);
         this.sessions = sessions;
-        this.inheritedLocks = inheritedLocks;
         this.locks = locks;
         this.bufferedWrites = bufferedWrites;
         this.invalidations = invalidations;
         this.resent = resent;
         this.chunkRepair = chunkRepair;
         this.overtaken = new OvertakenWrites(inherited, sessions, locks, now);
-        if (inherited.writes().stream().anyMatch(write -> write.shared())) {
-            snapshotReads.enable();
-        }
     }
 
     /** Forwards a new request, or delays it if it has to wait. */
@@ -142,7 +130,6 @@ final class RequestScheduler {
 
     void remove(Request request) {
         dequeue(request);
-        snapshotReads.remove(request);
     }
 
     private void dequeue(Request request) {
@@ -165,6 +152,10 @@ final class RequestScheduler {
         return registration;
     }
 
+    Collection<Request> delayed() {
+        return Collections.unmodifiableSet(delayed);
+    }
+
     int delayedRequests() {
         return delayed.size();
     }
@@ -175,14 +166,6 @@ final class RequestScheduler {
                 .anyMatch(request -> request.attempts.awaitsRegistration()
                         || request.type() == Messages.REPAIR
                         || request.type() == Messages.CHECK);
-    }
-
-    /**
-     * Returns whether a WRITE_CHUNK_END is waiting in the proxy. The handover must not start then, because the proxy
-     * would no longer see the other session release its lock.
-     */
-    boolean delaysWriteEnd() {
-        return delayed.stream().anyMatch(request -> request.type() == Messages.WRITE_CHUNK_END);
     }
 
     long delayedTotal() {
@@ -212,7 +195,6 @@ final class RequestScheduler {
                         ? admitsAppend(request, now)
                         : reachesAllCaches(request, now) && (request.slot().isEmpty() || registration.writable());
             case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delays(request, now);
-            case Messages.SNAPSHOT, Messages.APPEND_SLICE -> admitsSnapshot(now);
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown() && !resent.delays(request, now);
             // REPAIR erases unregistered chunks or accepts an outdated copy; CHECK reports them as missing.
@@ -220,34 +202,11 @@ final class RequestScheduler {
             case Messages.CHECK -> registration.finished() || hasAllCopies() || now - startedAt >= CHECK_TIMEOUT;
             default -> true;
         };
-        return ready
-                && request.slot().map(slot -> admitsOnChunk(request, slot, now)).orElse(true);
-    }
-
-    private boolean admitsSnapshot(long now) {
-        snapshotsWait = snapshotsWait || !inheritedLocks.admitsSnapshot(sessions, now);
-        return !snapshotsWait;
+        return ready && !locks.delays(request, now);
     }
 
     private boolean hasAllCopies() {
         return registration.copiesExpected() > 0 && registration.copiesRegistered() == registration.copiesExpected();
-    }
-
-    private boolean admitsOnChunk(Request request, Slot slot, long now) {
-        return phase.isHandingOver()
-                ? locks.hasRoomFor(request, slot)
-                : locks.admits(request, slot) && inheritedLocks.admits(request, slot, now);
-    }
-
-    /**
-     * Returns whether a request must get a new lock, because it relies on one that the recovery has released. The
-     * master does not check who owns a lock, so it would use or release that of another mount.
-     */
-    boolean needsNewLock(Request request) {
-        return phase.isHandingOver()
-                && locks.usesOldLock(request)
-                && (request.type() == Messages.WRITE_CHUNK
-                        || Messages.endedSlot(request.packet()).index() >= 0);
     }
 
     private boolean reachesAllCaches(Request request, long now) {
@@ -297,7 +256,7 @@ final class RequestScheduler {
         if (!filesAtRisk.containsKey(inode)
                 && !hasAllReservations(inode)
                 && (overtaken.wasAppendedEarly(inode)
-                        || inheritedLocks.hasTimedOut(inode, now)
+                        || locks.hasTimedOut(inode, now)
                         || bufferedWrites.hasTimedOut(inode)
                         || inherited.openers(inode).anyMatch(session -> isAbsent(session, now)))) {
             // Chooses the session to name in the report. A mount that has been absent since the takeover is the most
@@ -352,7 +311,7 @@ final class RequestScheduler {
                 && overtaken.hasRoomFor(inode)
                 && !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
-                && inheritedLocks.awaitsOnly(overtaken::isAbsent, inode, sessions)
+                && locks.awaitsOnly(overtaken::isAbsent, inode)
                 && !hasOpener(inode, Opener.PENDING_AND_PRESENT, now)
                 && (request.client().delayedAppends() > MAX_WAITING_APPENDS || !hasOpener(inode, Opener.PENDING, now));
     }
@@ -362,7 +321,7 @@ final class RequestScheduler {
         long inode = Messages.inode(request.packet());
         return !sessions.isResending(request.session(), now)
                 && !bufferedWrites.affects(inode)
-                && !inheritedLocks.delaysAppends(inode, sessions)
+                && !locks.hasLikelyOwner(inode)
                 && !hasOpener(inode, Opener.PENDING_AND_AWAITED, now);
     }
 
@@ -376,7 +335,6 @@ final class RequestScheduler {
     /** Forwards the delayed requests that need not wait any longer. */
     void forwardDelayed(long now) {
         blocked.clear();
-        snapshotsWait = false;
         List.copyOf(delayed).forEach(request -> reconsider(request, now));
     }
 
@@ -400,38 +358,25 @@ final class RequestScheduler {
     private void forward(Request request, long now) {
         request.forwarded(now);
         request.attempts.forwarded(registration);
-        Packet packet = request.packet();
-        // Writes to a chunk wait while a recorded read of it is in flight. A read-only session must not be able to
-        // delay writers, so its reads are not recorded.
-        if (!request.client().isReadOnly()) {
-            request.slot().ifPresent(slot -> locks.forwarded(request, slot));
+        if (locks.needsNewLock(request)) {
+            request.send(locks.forwardForNewLock(request));
+            return;
         }
-        if (needsNewLock(request)) {
-            packet = request.continuesWrite()
-                    ? Messages.withoutContinuation(packet)
-                    : Messages.chunkQuery(request.id(), Messages.endedSlot(packet));
-        } else if (request.type() == Messages.WRITE_CHUNK) {
-            if (inheritedLocks.takesOver(request, request.slot().orElseThrow())) {
-                packet = Messages.withWriteFlags(packet, Messages.CONTINUE_OPERATION);
-            }
+        Packet packet = locks.forward(request, now);
+        if (request.type() == Messages.WRITE_CHUNK) {
             // The available space is 0 until the whole second after the chunkservers connected (matocsserv.c,
             // matocsserv_calculate_space). The choice of chunkservers for a new chunk still tests their actual space.
             if (request.attempts.wasDeniedSpace() && !registration.spaceKnown()) {
                 packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
             }
-        } else if (request.type() == Messages.SNAPSHOT || request.type() == Messages.APPEND_SLICE) {
-            inheritedLocks.snapshotForwarded();
-            snapshotReads.enable();
         } else if (request.type() == Messages.WRITE_CHUNK_END && request.catchingUp()) {
             packet = invalidations.forwardEnd(packet, request.client().refresh.coversAllFiles());
-        } else if (request.type() == Messages.READ_CHUNK) {
-            packet = snapshotReads.forward(request, now);
         } else if (request.reservesAppend()) {
             long inode = Messages.inode(packet);
             if (isSettled(request, now)) {
                 overtaken.appended(inode);
             } else {
-                overtaken.appendedEarly(inode, inheritedLocks.writesAbortedAt(inode, sessions, now));
+                overtaken.appendedEarly(inode, locks.writesAbortedAt(inode, now));
             }
             recordIfTimedOut(inode, request.session(), now);
         }

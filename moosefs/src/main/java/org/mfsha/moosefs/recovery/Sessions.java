@@ -168,7 +168,7 @@ final class Sessions {
         session.disconnections = before.disconnections + 1;
         session.firstDisconnectedAt = before.disconnections == 0 ? now : before.firstDisconnectedAt;
         session.abandoned = session.disconnections >= MAX_DISCONNECTIONS
-                && now - session.firstDisconnectedAt >= ChunkLocks.LOCK_TIMEOUT;
+                && now - session.firstDisconnectedAt >= MooseConstants.CHUNK_LOCK_TIMEOUT.toNanos();
         session.disconnectedAt = hadResentWrite ? now - backoff(id, now) : failingSince(before, now);
         session.goneAt = session.abandoned ? now : now + RECONNECT_TIMEOUT;
         put(id, session);

@@ -19,7 +19,7 @@ class ProxyMemoryTest {
     void delaysWriteWhileTooManyChunksAreLocked() {
         var scenario = new Scenario(Map.of());
         Scenario.Mount mount = scenario.reconnect(1);
-        for (int file = 1; file <= ChunkLocks.MAX_LOCKS; file++) {
+        for (int file = 1; file <= GrantedLocks.MAX_LOCKS; file++) {
             mount.assertForwarded(ClientPackets.write(1, file));
             mount.assertDelivered(ClientPackets.chunkLocationReply(RecoveryFixtures.WRITE, 1, file, 1));
         }
@@ -66,8 +66,10 @@ class ProxyMemoryTest {
 
     @Test
     void limitsTheOvertakenFilesOfAbsentMounts() {
-        var overtaken = new OvertakenWrites(
-                Scenario.inherited(Map.of()), new Sessions(Duration.ZERO, 0), new ChunkLocks(), 0);
+        InheritedState inherited = Scenario.inherited(Map.of());
+        var sessions = new Sessions(Duration.ZERO, 0);
+        var locks = new ChunkLocks(inherited, true, sessions, new Phase(0), 0);
+        var overtaken = new OvertakenWrites(inherited, sessions, locks, 0);
 
         LongStream.range(0, 70_000).forEach(inode -> overtaken.overtake(1, inode));
 

@@ -25,7 +25,7 @@ final class RecoveryVariantsTest {
             # An append waits for buffered writes.
             RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 65
             # An append waits for an inherited lock.
-            RequestScheduler, hasFinalLength, delaysAppends, false, APPENDS_SURVIVE, 1239
+            RequestScheduler, hasFinalLength, hasLikelyOwner, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, -196
             # Appends leave threads for other operations.
@@ -52,7 +52,7 @@ final class RecoveryVariantsTest {
             # A shared chunk's lock is not taken over.
             InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
             # A snapshot waits while a lock is taken over.
-            RequestScheduler, admits, admitsSnapshot, true, WRITES_SURVIVE, -1499
+            ChunkLocks, delays, admitsSnapshot, true, WRITES_SURVIVE, -1499
             # A live owner's lock is not released.
             InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
