@@ -75,7 +75,6 @@ public final class Client {
         }
     }
 
-    final CacheRefresh refresh;
 
     /** Whether the mount may still resend requests, or has yet to apply its invalidations. */
     boolean recovering;
@@ -101,13 +100,12 @@ public final class Client {
         this.session = session;
         this.readOnly = readOnly;
         this.stageStartedAt = now;
-        this.refresh = new CacheRefresh(this::toMaster, endpoint::toClient, session.acceptsRanges(), now);
     }
 
-    /** Returns the approximate memory held for this connection, in bytes. */
-    public int retainedBytes() {
+    /** Returns the approximate memory of the unanswered requests and of their table, in bytes. */
+    int requestBytes() {
         int addedSlots = Math.max(0, peakEntries - INITIAL_TABLE_ENTRIES);
-        return requestBytes + addedSlots * BYTES_PER_TABLE_SLOT + refresh.retainedBytes();
+        return requestBytes + addedSlots * BYTES_PER_TABLE_SLOT;
     }
 
     /** Returns the session of the previous master that this connection continues, or empty for a new session. */
@@ -152,6 +150,11 @@ public final class Client {
     /** See {@link ClientSession#isSupported}. */
     boolean isSupportedVersion() {
         return session.isSupported();
+    }
+
+    /** See {@link ClientSession#acceptsRanges}. */
+    boolean acceptsRanges() {
+        return session.acceptsRanges();
     }
 
     /** Returns whether the message ends the session. */

@@ -43,7 +43,7 @@ public final class RecoveryPolicy {
      * The longest time for which the proxy waits for clients after registration. It is longer than the repair of a
      * chunk followed by the timeout of a chunk lock.
      */
-    static final long TIMEOUT = ChunkRepair.TIMEOUT + 2 * ChunkLocks.LOCK_TIMEOUT;
+    static final long TIMEOUT = ChunkCommands.REPAIR_TIMEOUT + 2 * ChunkLocks.LOCK_TIMEOUT;
 
     /** The time between two ticks at a small site. */
     public static final Duration TICK = Duration.ofMillis(5);
@@ -67,10 +67,9 @@ public final class RecoveryPolicy {
     private final InheritedState inherited;
     private final Phase phase;
     private final Sessions sessions;
-    private final MissedInvalidations missedInvalidations;
+    private final Caches caches;
     private final RequestScheduler scheduler;
-    private final ChunkRepair chunkRepair;
-    private final UndoneWrites undone;
+    private final ChunkCommands commands;
     private final RestoredReservations restored;
     private final Resends resent;
     private final ChunkLocks locks;
@@ -104,29 +103,27 @@ public final class RecoveryPolicy {
         this.deadline = now + TIMEOUT;
         this.absentReaders = new HashSet<>(inherited.readers());
         absentReaders.retainAll(inherited.readOnlySessions());
-        this.missedInvalidations = new MissedInvalidations(inherited);
         this.sessions = new Sessions(previous.outage(), now);
         this.resent = new Resends(
                 inherited.changes(), previous.evidence().contains(Evidence.REPLIES_DELIVERED), sessions, phase);
         this.locks = new ChunkLocks(inherited, changelogComplete, sessions, phase, now);
         this.bufferedWrites = new BufferedWrites(inherited, now);
-        this.chunkRepair = new ChunkRepair(inherited, locks, changelogComplete);
-        this.undone = new UndoneWrites(inherited, now);
+        this.late = new LateMounts(previous, sessions, bufferedWrites, now);
+        this.caches = new Caches(inherited, sessions, late, phase);
+        this.commands = new ChunkCommands(inherited, previous.chunks(), changelogComplete, locks, phase, now);
         this.restored = new RestoredReservations(previous.restored());
         this.scheduler = new RequestScheduler(
                 inherited,
                 sessions,
                 locks,
                 bufferedWrites,
-                missedInvalidations,
+                caches,
                 resent,
-                chunkRepair,
+                commands,
                 now);
         scheduler.reservationsCarriedOver(previous.withKnownReservations());
         bufferedWrites.reservationsKnown(scheduler::hasAllReservations);
-        previous.chunks().undone().forEach(undone::add);
         previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
-        this.late = new LateMounts(previous, sessions, bufferedWrites, now);
         previous.absent().mounts().forEach(mount -> inherit(mount, previous, now));
     }
 
@@ -148,7 +145,7 @@ public final class RecoveryPolicy {
         List<AbsentMounts.Mount> mounts = new ArrayList<>();
         int room = AbsentMounts.MAX_BYTES / Long.BYTES;
         for (long session : late.overdue(now).toList()) {
-            Set<Long> files = Stream.concat(scheduler.overtaken.filesOf(session).stream(), undone.filesOf(session))
+            Set<Long> files = Stream.concat(scheduler.overtaken.filesOf(session).stream(), commands.undoneFilesOf(session))
                     .collect(Collectors.toSet());
             room -= files.size();
             if (room < 0) {
@@ -258,20 +255,7 @@ public final class RecoveryPolicy {
         }
         sessions.reconnected(session, now);
         resent.resumed(client, now);
-        if (client.isSupportedVersion() && !phase.isHandingOver()) {
-            client.refresh.invalidate(missedInvalidations.of(session), now);
-        }
-        if (client.isSupportedVersion() && hasMissedUnknownWrites(session, now)) {
-            client.refresh.invalidateAll(inherited.openFilesOf(session));
-        }
-    }
-
-    /** A mount that reconnects promptly has missed only the latest writes, which even an incomplete list has. */
-    private boolean hasMissedUnknownWrites(long session, long now) {
-        return late.contains(session)
-                && (phase.isHandingOver()
-                        || late.wasAbsentBefore(session)
-                        || (missedInvalidations.mayBeIncomplete() && sessions.haveHadTimeToReconnect(now)));
+        caches.resumed(client, now);
     }
 
     /**
@@ -294,6 +278,7 @@ public final class RecoveryPolicy {
         connectionsBySession.computeIfPresent(client.session(), (_, count) -> count > 1 ? count - 1 : null);
         client.requests().forEach(request -> client.isolate(() -> forget(request, now)));
         locks.remove(client);
+        caches.remove(client);
     }
 
     /**
@@ -311,7 +296,7 @@ public final class RecoveryPolicy {
             client.endpoint().toMaster(packet);
             return;
         }
-        Optional<Packet> answer = resent.answer(client, packet, now).or(() -> undone.refusal(client.session(), packet));
+        Optional<Packet> answer = resent.answer(client, packet, now).or(() -> commands.refusal(client.session(), packet));
         if (answer.isPresent()) {
             client.toClient(answer.get());
             return;
@@ -349,7 +334,7 @@ public final class RecoveryPolicy {
     /** Handles a message from the master. */
     public void onReply(Client client, Packet reply, long now) {
         client.received(reply);
-        if (!restored.isAnnouncedBy(reply) && !client.refresh.onReply(reply, now)) {
+        if (!restored.isAnnouncedBy(reply) && !caches.consumes(client, reply, now)) {
             locks.translate(client, reply).ifPresent(message -> dispatch(client, message, now));
         }
     }
@@ -387,6 +372,7 @@ public final class RecoveryPolicy {
             lastRequestAt = OptionalLong.of(now);
         }
         locks.expire(now);
+        caches.expire();
         bufferedWrites.expire(now);
         scheduler.overtaken.expire(now);
         clients.forEach(client -> client.isolate(() -> advanceRecovery(client, now)));
@@ -409,12 +395,9 @@ public final class RecoveryPolicy {
 
     private void advanceRecovery(Client client, long now) {
         long session = client.session();
-        if (!client.refresh.isFinished()) {
-            // The invalidations of all connections together would not fit into the memory or the time of one tick.
-            client.endpoint().offer(time -> client.refresh.tick(client.requests(), time), now);
-        }
+        caches.offerInvalidations(client, now);
         if (client.recovering
-                && client.refresh.isFinished()
+                && caches.isRefreshed(client)
                 && hasResentAll(client, now)
                 && !client.hasResentWrite()
                 && !bufferedWrites.hasWritesOf(session)
@@ -467,7 +450,7 @@ public final class RecoveryPolicy {
      */
     public boolean isRecovered(long now) {
         return scheduler.registration().settled()
-                && (now - deadline >= 0 || (chunkRepair.isEmpty() && !awaitsClients(now)));
+                && (now - deadline >= 0 || (!commands.delaysHandover(now) && !awaitsClients(now)));
     }
 
     /**
@@ -477,7 +460,6 @@ public final class RecoveryPolicy {
     private boolean awaitsClients(long now) {
         return locks.delaysHandover(scheduler.delayed())
                 || !bufferedWrites.isEmpty()
-                || undone.awaited(now).findAny().isPresent()
                 || scheduler.overtaken.awaitsWrites(now)
                 // The proxy must see the result of a resent write. Otherwise it could not report to the next leader how
                 // long the client sleeps before another retry (see unresolvedOutage).
@@ -538,8 +520,7 @@ public final class RecoveryPolicy {
                         locks.pendingWork(now),
                         scheduler.overtaken.describe(now),
                         bufferedWrites.describe(),
-                        undone.awaited(now),
-                        chunkRepair.describe())
+                        commands.pendingWork(now))
                 .flatMap(events -> events);
     }
 
@@ -575,7 +556,7 @@ public final class RecoveryPolicy {
     /** Returns false if the request is in the master, and any reply to it may go to the client unchanged. */
     private boolean needsProxy(Request request) {
         return !request.isInFlight()
-                || chunkRepair.isQuerying(request)
+                || commands.isQuerying(request)
                 || locks.needsNewLock(request)
                 || (request.slot().isPresent() && !request.isFinal());
     }
@@ -598,6 +579,11 @@ public final class RecoveryPolicy {
     /** Returns the input of {@link RegistrationPacer}. */
     public RegistrationPacer.Demand demand(long now) {
         return new RegistrationPacer.Demand(lastRequestAt, now - fullSpeedUntil < 0);
+    }
+
+    /** Returns the approximate memory that the policy holds for a connection, in bytes. */
+    public int retainedBytes(Client client) {
+        return client.requestBytes() + caches.retainedBytes(client);
     }
 
     /** Returns the number of requests that are currently delayed in the proxy. */
@@ -660,7 +646,7 @@ public final class RecoveryPolicy {
     }
 
     private void noteArrival(Request request) {
-        chunkRepair.requested(request);
+        commands.requested(request);
         locks.requested(request);
         restored.requested(request);
         if (request.type() == Messages.WRITE_CHUNK) {
@@ -679,11 +665,9 @@ public final class RecoveryPolicy {
 
     private void onReply(Request request, Packet reply, long now) {
         request.answered();
-        if (request.truncates()) {
-            missedInvalidations.truncated(request, reply);
-        }
-        if (chunkRepair.isQuerying(request)) {
-            chunkRepair.onReply(request, reply);
+        caches.answered(request, reply);
+        if (commands.isQuerying(request)) {
+            commands.onQueryReply(request, reply);
             if (!request.isInFlight()) {
                 scheduler.retryLater(request, reply, now);
             }
@@ -739,22 +723,20 @@ public final class RecoveryPolicy {
         long granted = request.type() == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
         locks.answered(request, granted, now);
         boolean premature = Messages.isPremature(reply);
-        boolean querying = premature && !phase.isHandingOver() && chunkRepair.starts(request, reply, now);
+        boolean querying = premature && commands.startsQuery(request, reply, now);
         if (premature && !request.isFinal()) {
             // MooseFS 4 has now asked the chunkservers to register this chunk first (MATOCS_REGISTER_FIRST).
             scheduler.retryLater(request, reply, now);
         } else if (!querying) {
-            chunkRepair.remove(request);
+            commands.answered(request, reply);
             if (granted != 0) {
-                chunkRepair.granted(slot);
                 bufferedWrites.granted(request.session(), slot, now);
-                missedInvalidations.written(request.session(), slot, granted);
             } else if (request.type() == Messages.WRITE_CHUNK && Messages.isRetriedByClient(reply)) {
                 bufferedWrites.refused(request.session(), slot, now);
             } else if (request.type() == Messages.WRITE_CHUNK) {
                 bufferedWrites.ended(request.session(), slot, now);
             }
-            deliver(request, request.client().refresh.adapt(reply));
+            deliver(request, caches.adaptChunkReply(request, reply));
         }
         if (granted == 0) {
             scheduler.forwardDelayed(slot, now);
@@ -785,7 +767,7 @@ public final class RecoveryPolicy {
     private void forget(Request request, long now) {
         request.client().remove(request);
         scheduler.remove(request);
-        chunkRepair.remove(request);
+        commands.remove(request);
         locks.remove(request, now);
         if (request.type() == Messages.WRITE_CHUNK) {
             bufferedWrites.ended(request.session(), request.slot().orElseThrow(), now);

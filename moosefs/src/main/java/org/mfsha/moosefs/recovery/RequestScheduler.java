@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +12,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.Messages.Slot;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -24,13 +22,6 @@ import org.mfsha.moosefs.wire.Packet;
  * requests that are delayed. A delayed request never delays another one.
  */
 final class RequestScheduler {
-    /**
-     * How long a truncation waits for the other sessions that have the file open. The master announces the new length
-     * only to connected clients. The time covers the sleep of a client whose first attempt to reconnect has failed.
-     */
-    static final long INVALIDATION_TIMEOUT =
-            MooseConstants.RECONNECT_INTERVAL.plusMillis(500).toNanos();
-
     /** A CHECK changes nothing, and an operator needs it to investigate a slow registration. */
     private static final long CHECK_TIMEOUT = Duration.ofMinutes(1).toNanos();
 
@@ -43,19 +34,13 @@ final class RequestScheduler {
     /** Bounds the work for one reply. Further requests that wait for its chunk are left to the next tick. */
     private static final int MAX_WOKEN = 32;
 
-    /** Bounds the memory of {@link #blocked} while no tick runs. */
-    private static final int MAX_BLOCKED_FILES = 16_384;
-
     /** The conditions of a session for which requests for its open files may have to wait. */
     private enum Opener {
-        DISCONNECTED,
         NOT_CARRIED_OVER,
         PENDING,
         PENDING_AND_PRESENT,
         PENDING_AND_AWAITED
     }
-
-    private record BlockedFile(long inode, Opener cause) {}
 
     final OvertakenWrites overtaken;
 
@@ -64,17 +49,15 @@ final class RequestScheduler {
     private final Sessions sessions;
     private final ChunkLocks locks;
     private final BufferedWrites bufferedWrites;
-    private final MissedInvalidations invalidations;
+    private final Caches caches;
     private final Resends resent;
-    private final ChunkRepair chunkRepair;
+    private final ChunkCommands commands;
     private final Set<Request> delayed = new LinkedHashSet<>();
 
     /** The delayed requests by chunk. */
     private final Map<Slot, Set<Request>> contended = new HashMap<>();
 
-    /** The files that {@link #hasOpener} need not search again before the next tick. */
-    private final Set<BlockedFile> blocked = new HashSet<>();
-
+    private final BlockedFiles<Opener> blocked = new BlockedFiles<>();
     private final Map<Long, AppendRisks.File> filesAtRisk = new LinkedHashMap<>();
     private Registration.Progress registration = Registration.Progress.NONE;
     private long delayedTotal;
@@ -87,18 +70,18 @@ final class RequestScheduler {
             Sessions sessions,
             ChunkLocks locks,
             BufferedWrites bufferedWrites,
-            MissedInvalidations invalidations,
+            Caches caches,
             Resends resent,
-            ChunkRepair chunkRepair,
+            ChunkCommands commands,
             long now) {
         this.inherited = inherited;
         this.startedAt = now;
         this.sessions = sessions;
         this.locks = locks;
         this.bufferedWrites = bufferedWrites;
-        this.invalidations = invalidations;
+        this.caches = caches;
         this.resent = resent;
-        this.chunkRepair = chunkRepair;
+        this.commands = commands;
         this.overtaken = new OvertakenWrites(inherited, sessions, locks, now);
     }
 
@@ -183,17 +166,17 @@ final class RequestScheduler {
     }
 
     private boolean admits(Request request, long now) {
-        if (!request.attempts.isDue(pacingTurn, now) || request.client().refresh.delays(request)) {
+        if (!request.attempts.isDue(pacingTurn, now) || caches.delays(request, now)) {
             return false;
         }
         boolean ready = switch (request.type()) {
             // Only the connected chunkservers get a new chunk or a new version, and the reply is a success.
             case Messages.WRITE_CHUNK -> registration.writable();
-            case Messages.WRITE_CHUNK_END -> !chunkRepair.delaysEnd(request);
+            case Messages.WRITE_CHUNK_END -> !commands.delays(request);
             case Messages.TRUNCATE ->
                 Messages.reservesAppend(request.packet())
                         ? admitsAppend(request, now)
-                        : reachesAllCaches(request, now) && (request.slot().isEmpty() || registration.writable());
+                        : request.slot().isEmpty() || registration.writable();
             case Messages.LOOKUP, Messages.TRASH_LOOKUP -> !resent.delays(request, now);
             // Reports a full file system until the space of all chunkservers has been added up.
             case Messages.STATFS -> registration.spaceKnown() && !resent.delays(request, now);
@@ -209,36 +192,19 @@ final class RequestScheduler {
         return registration.copiesExpected() > 0 && registration.copiesRegistered() == registration.copiesExpected();
     }
 
-    private boolean reachesAllCaches(Request request, long now) {
-        return now - startedAt >= INVALIDATION_TIMEOUT
-                || !hasOpener(Messages.inode(request.packet()), Opener.DISCONNECTED, now);
-    }
-
-    /**
-     * Returns whether a session in this condition has the file open. That is then assumed until the next tick, because
-     * thousands of requests may wait for one file with thousands of openers.
-     */
     private boolean hasOpener(long inode, Opener condition, long now) {
-        var file = new BlockedFile(inode, condition);
-        Stream<Long> openers = condition == Opener.DISCONNECTED ? inherited.readersOf(inode) : inherited.openers(inode);
-        if (!blocked.contains(file) && openers.anyMatch(session -> blocks(session, file, now))) {
-            if (blocked.size() >= MAX_BLOCKED_FILES) {
-                blocked.clear();
-            }
-            blocked.add(file);
-        }
-        return blocked.contains(file);
+        return blocked.isBlocked(
+                inode, condition, inherited.openers(inode), session -> blocks(session, inode, condition, now));
     }
 
-    private boolean blocks(long session, BlockedFile file, long now) {
-        return switch (file.cause) {
-            case DISCONNECTED -> !sessions.isConnected(session) && !sessions.hasDeparted(session);
+    private boolean blocks(long session, long inode, Opener condition, long now) {
+        return switch (condition) {
             case NOT_CARRIED_OVER -> !carriedOver.contains(session);
             case PENDING -> sessions.isPending(session, now);
             case PENDING_AND_PRESENT -> sessions.isPending(session, now) && !overtaken.isAbsent(session);
             case PENDING_AND_AWAITED ->
                 sessions.isPending(session, now)
-                        && (!sessions.hasDeparted(session) || !overtaken.hasRoomFor(file.inode));
+                        && (!sessions.hasDeparted(session) || !overtaken.hasRoomFor(inode));
         };
     }
 
@@ -370,7 +336,7 @@ final class RequestScheduler {
                 packet = Messages.withWriteFlags(packet, Messages.USE_RESERVED_SPACE);
             }
         } else if (request.type() == Messages.WRITE_CHUNK_END && request.catchingUp()) {
-            packet = invalidations.forwardEnd(packet, request.client().refresh.coversAllFiles());
+            packet = caches.adaptRequest(request, packet);
         } else if (request.reservesAppend()) {
             long inode = Messages.inode(packet);
             if (isSettled(request, now)) {

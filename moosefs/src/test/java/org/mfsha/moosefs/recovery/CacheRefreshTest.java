@@ -113,7 +113,7 @@ final class CacheRefreshTest {
         Mount mount = returnToManyFiles(10_000);
 
         assertThat(mount.toMaster).hasSize(CacheRefresh.MAX_QUERIES);
-        assertThat(mount.client.retainedBytes()).isLessThan(10_000);
+        assertThat(mount.retainedBytes()).isLessThan(10_000);
     }
 
     @Test

@@ -105,7 +105,7 @@ final class HostileClientsTest {
         IntStream.rangeClosed(1, count).forEach(id -> mount.masterSends(ClientPackets.status(Messages.GETATTR, id, 0)));
 
         assertThat(mount.client.requests()).isEmpty();
-        assertThat(mount.client.retainedBytes()).isGreaterThan(count * Integer.BYTES);
+        assertThat(mount.retainedBytes()).isGreaterThan(count * Integer.BYTES);
     }
 
     @Test

@@ -261,11 +261,11 @@ final class RecoveryPolicyTest {
         @Test
         void releasesTheMemoryOfAnsweredRequests() {
             first.assertForwarded(read(1, FILE));
-            assertThat(first.client.retainedBytes()).isPositive();
+            assertThat(first.retainedBytes()).isPositive();
 
             first.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 1));
 
-            assertThat(first.client.retainedBytes()).isZero();
+            assertThat(first.retainedBytes()).isZero();
         }
 
         @Test

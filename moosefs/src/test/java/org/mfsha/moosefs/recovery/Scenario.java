@@ -199,6 +199,10 @@ final class Scenario {
             }
         }
 
+        int retainedBytes() {
+            return policy.retainedBytes(client);
+        }
+
         void masterSends(Packet reply) {
             policy.onReply(client, reply, now);
         }

@@ -56,7 +56,7 @@ final class RecoveryVariantsTest {
             # A live owner's lock is not released.
             InheritedLocks, mayUnlock, isEmpty, true, SNAPSHOTS_DO_NOT_CHANGE, -499
             # A truncation waits for other mounts' caches.
-            RequestScheduler, admits, reachesAllCaches, true, NO_STALE_READ, -798
+            Caches, delays, reachesAllCaches, true, NO_STALE_READ, -798
             # A small site has placeholder chunkservers.
             PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, -100
             # The handover waits for absent clients.
@@ -65,8 +65,8 @@ final class RecoveryVariantsTest {
             RecoveryPolicy, needsLoan, contains, false, NO_REPEATED_REMOVAL, -992
             RecoveryPolicy, hasResentAll, isCatchingUp, false, APPENDS_SURVIVE, -698
             # All its open files are invalidated, also by the next leader.
-            RecoveryPolicy, resume, hasMissedUnknownWrites, false, NO_STALE_READ, -600
-            RecoveryPolicy, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
+            Caches, resumed, hasMissedUnknownWrites, false, NO_STALE_READ, -600
+            Caches, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
             # A file lock waits until the invalidations have been sent, and applied.
             CacheRefresh, delays, acquiresLock, false, NO_STALE_READ, -600
             CacheRefresh, tick, isApplied, true, NO_STALE_READ, -583
@@ -76,7 +76,7 @@ final class RecoveryVariantsTest {
             # The late end of a write gets a new lock.
             RequestScheduler, forward, needsNewLock, false, NO_STALE_READ, -379
             # Before the handover of the next leader, it notifies no other mount.
-            RequestScheduler, forward, coversAllFiles, false, NO_STALE_READ, -383
+            Caches, adaptRequest, coversAllFiles, false, NO_STALE_READ, -383
             # The next leader gets the overtaken files, and the recorded replies.
             LateMounts, overdue, hasGivenUp, true, APPENDS_SURVIVE, -700
             RecoveryPolicy, inherit, isStillAbsent, false, ORIGINAL_RESULT, -990

@@ -331,7 +331,7 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
     @Override
     public long retainedBytes() {
         return IDLE_BYTES
-                + state.map(Client::retainedBytes).orElse(0)
+                + state.map(context.policy::retainedBytes).orElse(0)
                 + client.outbox.retainedBytes()
                 + client.framer.bufferedBytes()
                 + master.outbox.retainedBytes()
