@@ -5,8 +5,7 @@ import java.util.OptionalLong;
 
 /**
  * Decides when a request is retried after a premature reply, which is an error or an empty result that the master
- * returns only because chunks are not registered yet. Each request has one instance, and only {@link RequestScheduler}
- * changes it.
+ * returns only because chunks are not registered yet. Each refused request has one instance.
  */
 final class Attempts {
     static final long MIN_INTERVAL = Duration.ofMillis(10).toNanos();
@@ -38,20 +37,7 @@ final class Attempts {
     private static final Refusals NONE = new Refusals(0, 0, 0, 0, false);
 
     private Refusals refusals = NONE;
-    private boolean delayed;
-    private boolean isFinal;
     private boolean deniedSpace;
-
-    /** Records that the request waits in the proxy, and returns whether it does so for the first time. */
-    boolean delay() {
-        boolean first = !delayed;
-        delayed = true;
-        return first;
-    }
-
-    void forwarded(Registration.Progress registration) {
-        isFinal = registration.finished() && registration.spaceKnown();
-    }
 
     /** Records a premature reply, and schedules the retry with exponential backoff. */
     void refused(int status, Registration.Progress registration, OptionalLong pacingTurn, long now) {
@@ -84,14 +70,6 @@ final class Attempts {
 
     boolean awaitsRegistration() {
         return refusals.awaitsRegistration;
-    }
-
-    /**
-     * Returns whether registration had finished when the request was last forwarded. If so, a retry would get the same
-     * reply, so even an error is passed on to the client.
-     */
-    boolean isFinal() {
-        return isFinal;
     }
 
     /** Returns whether the master answered NOSPACE, possibly because it had not computed the available space yet. */

@@ -25,7 +25,7 @@ public final class Caches {
 
     private final InheritedState inherited;
     private final Sessions sessions;
-    private final LateMounts late;
+    private final LateMountView late;
     private final Phase phase;
     private final MissedInvalidations missed;
     private final BlockedFiles<Reader> blocked = new BlockedFiles<>();
@@ -34,7 +34,7 @@ public final class Caches {
     private final Map<Client, CacheRefresh> refreshes = new HashMap<>();
 
     /** Creates the protection. */
-    public Caches(InheritedState inherited, Sessions sessions, LateMounts late, Phase phase) {
+    public Caches(InheritedState inherited, Sessions sessions, LateMountView late, Phase phase) {
         this.inherited = inherited;
         this.sessions = sessions;
         this.late = late;

@@ -4,12 +4,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.mfsha.moosefs.wire.Packet;
@@ -76,30 +74,19 @@ public final class Client {
     }
 
 
-    /** Whether the mount may still resend requests, or has yet to apply its invalidations. */
-    boolean recovering;
-
-    /** Whether the connection was still {@link #recovering} at the start of the handover, or was lent after it. */
-    boolean isLate;
-
-    /** The time at which the connection was lent, or at which it stopped {@link #recovering}. */
-    long stageStartedAt;
-
     private final Endpoint endpoint;
     private final ClientSession session;
     private final boolean readOnly;
     private final Map<Integer, Request> requests = new HashMap<>();
-    private final Set<Request> delayedAppends = new HashSet<>();
     private boolean resumed;
     private int requestBytes;
     private int peakEntries;
     private long ownRequestsInFlight;
 
-    Client(Endpoint endpoint, ClientSession session, boolean readOnly, long now) {
+    Client(Endpoint endpoint, ClientSession session, boolean readOnly) {
         this.endpoint = endpoint;
         this.session = session;
         this.readOnly = readOnly;
-        this.stageStartedAt = now;
     }
 
     /** Returns the approximate memory of the unanswered requests and of their table, in bytes. */
@@ -192,16 +179,6 @@ public final class Client {
         return new ArrayList<>(requests.values());
     }
 
-    /** Returns the number of append reservations that wait in the proxy. Each occupies a thread of the mount. */
-    int delayedAppends() {
-        return delayedAppends.size();
-    }
-
-    /** Records that a request has left the proxy. An append never returns to it. */
-    void forwarded(Request request) {
-        delayedAppends.remove(request);
-    }
-
     /** Runs work for this connection, so that a defect in it affects no other; see {@link Endpoint#fail}. */
     void isolate(Runnable work) {
         try {
@@ -226,16 +203,12 @@ public final class Client {
         }
         requests.put(request.id(), request);
         requestBytes += size(request);
-        if (request.reservesAppend()) {
-            delayedAppends.add(request);
-        }
-        peakEntries = Math.max(peakEntries, requests.size() + delayedAppends.size());
+        peakEntries = Math.max(peakEntries, requests.size());
     }
 
     void remove(Request request) {
         if (requests.remove(request.id(), request)) {
             requestBytes -= size(request);
-            delayedAppends.remove(request);
         }
     }
 

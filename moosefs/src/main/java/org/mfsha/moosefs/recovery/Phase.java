@@ -1,5 +1,6 @@
 package org.mfsha.moosefs.recovery;
 
+import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
@@ -10,15 +11,25 @@ import java.util.OptionalLong;
 public final class Phase {
     private final long startedAt;
     private OptionalLong handoverStartedAt = OptionalLong.empty();
+    private long suspendedUntil;
 
     /** Starts the recovery. Call this when the master starts listening. */
     public Phase(long now) {
         this.startedAt = now;
+        this.suspendedUntil = now;
     }
 
     /** Returns the time since the master has started listening. */
     public long sinceTakeover(long now) {
         return now - startedAt;
+    }
+
+    /** Records that clients have been unable to reach the master for this long. Returns the part that is new. */
+    public Suspension suspended(Duration suspension, long now) {
+        long since = now - suspension.toNanos();
+        var step = new Suspension(since, suspendedUntil - since > 0 ? suspendedUntil : since, now);
+        suspendedUntil = now;
+        return step;
     }
 
     /** Starts the handover, which is the last phase. */

@@ -11,8 +11,6 @@ final class Request {
     /** The {@link #type} of a request that the proxy does not interpret. */
     static final int OPAQUE = -1;
 
-    final Attempts attempts;
-
     private final Client client;
     private final Packet packet;
     private final int id;
@@ -22,6 +20,9 @@ final class Request {
     private final boolean catchingUp;
     private int ownId;
     private boolean inFlight;
+    private boolean wasDelayed;
+    private boolean wasForwarded;
+    private boolean isFinal;
     private long forwardedAt;
 
     Request(Client client, Packet packet, int type, Optional<Slot> slot, boolean catchingUp, long now) {
@@ -32,7 +33,6 @@ final class Request {
         this.slot = slot;
         this.catchingUp = catchingUp;
         this.arrivedAt = now;
-        this.attempts = new Attempts();
     }
 
     static Request opaque(Client client, Packet packet, long now) {
@@ -92,7 +92,7 @@ final class Request {
      * reply, so even an error is passed on to the client.
      */
     boolean isFinal() {
-        return attempts.isFinal();
+        return isFinal;
     }
 
     /** Returns the chunk whose lock a reply grants to this request; 0 if it grants none. */
@@ -100,11 +100,28 @@ final class Request {
         return type == Messages.WRITE_CHUNK ? Messages.grantedChunk(reply) : 0;
     }
 
-    /** Records that the request is on its way to the master. */
-    void forwarded(long now) {
+    /** Records that the request waits in the proxy, and returns whether it does so for the first time. */
+    boolean delay() {
+        boolean first = !wasDelayed;
+        wasDelayed = true;
+        return first;
+    }
+
+    /**
+     * Records that the request is on its way to the master.
+     *
+     * @param isFinal see {@link #isFinal()}
+     */
+    void forwarded(boolean isFinal, long now) {
+        this.isFinal = isFinal;
         inFlight = true;
+        wasForwarded = true;
         forwardedAt = now;
-        client.forwarded(this);
+    }
+
+    /** Returns whether the request has ever been {@link #forwarded}. */
+    boolean wasForwarded() {
+        return wasForwarded;
     }
 
     /**

@@ -198,7 +198,7 @@ final class HostileClientsTest {
         late.clientSends(ClientPackets.read(-1_000, 1)); // The proxy awaits the reply to such an id.
         scenario.advance(5_000);
 
-        assertThat(late.client.recovering).isFalse();
+        assertThat(scenario.policy.needsLoan(1)).as("the session is not recovered").isFalse();
         assertThat(late.handedOver).isFalse();
         assertThat(scenario.policy.isHandedOver()).isTrue();
     }
@@ -279,7 +279,7 @@ final class HostileClientsTest {
                                         .forEach(id -> mount.clientSends(ClientPackets.reserve(id, 1 + id)));
                             })
                             / size);
-            assertThat(mount.toMaster).hasSize(size - RequestScheduler.MAX_WAITING_APPENDS);
+            assertThat(mount.toMaster).hasSize(size - 7); // Seven appends of a mount may wait.
         }
 
         private void each(String event, IntConsumer action) {

@@ -21,17 +21,17 @@ final class RecoveryVariantsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # An append waits at all.
-            RequestScheduler, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 2
+            AppendDelay, isSettled, hasFinalLength, true, APPENDS_SURVIVE, 2
             # An append waits for buffered writes.
-            RequestScheduler, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 65
+            AppendDelay, hasFinalLength, BufferedWrites.affects, false, APPENDS_SURVIVE, 65
             # An append waits for an inherited lock.
-            RequestScheduler, hasFinalLength, hasLikelyOwner, false, APPENDS_SURVIVE, 1239
+            AppendDelay, hasFinalLength, hasLikelyOwner, false, APPENDS_SURVIVE, 1239
             # An append waits for a stalled writer.
             InheritedLocks, hasOwnerTimedOut, mayBeStalled, false, APPENDS_SURVIVE, -196
             # Appends leave threads for other operations.
-            RequestScheduler, admitsAppend, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 1057
+            AppendDelay, delays, mustOvertake, false, MOUNTS_STAY_RESPONSIVE, 1057
             # A write fails after an append has overtaken it.
-            RecoveryPolicy, onRequest, refuses, false, APPENDS_SURVIVE, 55
+            Appends, refusal, refuses, false, APPENDS_SURVIVE, 55
             # A mount that has left is not reported.
             Sessions, hasTimedOut, hasDeparted, false, NO_FALSE_WARNING, 208
             # A resent change gets its recorded reply.
@@ -46,9 +46,9 @@ final class RecoveryVariantsTest {
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasRemovedLater, false, NO_FALSE_SUCCESS, 1467
             takeover.clients.ChangeHistory$Attribution, repetitionOf, wasCreatedLater, false, NO_FALSE_SUCCESS, 859
             # A write waits for the chunkservers.
-            RequestScheduler, admits, writable, true, TWO_COPIES, 20
+            UnregisteredChunks, delays, writable, true, TWO_COPIES, 20
             # REPAIR waits for registration.
-            RequestScheduler, admits, finished, true, NO_ERASED_CHUNK, 20
+            UnregisteredChunks, delays, finished, true, NO_ERASED_CHUNK, 20
             # A shared chunk's lock is not taken over.
             InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
             # A snapshot waits while a lock is taken over.
@@ -60,10 +60,10 @@ final class RecoveryVariantsTest {
             # A small site has placeholder chunkservers.
             PlaceholderPolicy, decide, mayWithdraw, true, NO_REVERTED_CHUNK, -100
             # The handover waits for absent clients.
-            RecoveryPolicy, awaitsClients, awaitsResends, false, APPENDS_SURVIVE, -898
+            Handover, awaitsMounts, awaitsResends, false, APPENDS_SURVIVE, -898
             # A mount that returns after the handover is kept, until it has resent its requests.
             RecoveryPolicy, needsLoan, contains, false, NO_REPEATED_REMOVAL, -992
-            RecoveryPolicy, hasResentAll, isCatchingUp, false, APPENDS_SURVIVE, -698
+            LateMounts, hasResentAll, isCatchingUp, false, APPENDS_SURVIVE, -698
             # All its open files are invalidated, also by the next leader.
             Caches, resumed, hasMissedUnknownWrites, false, NO_STALE_READ, -600
             Caches, hasMissedUnknownWrites, wasAbsentBefore, false, NO_STALE_READ, -600
@@ -71,10 +71,10 @@ final class RecoveryVariantsTest {
             CacheRefresh, delays, acquiresLock, false, NO_STALE_READ, -600
             CacheRefresh, tick, isApplied, true, NO_STALE_READ, -583
             # A direct append overtakes a late mount before its write, and during it.
-            RecoveryPolicy, appended, hasUnknownReservations, false, APPENDS_SURVIVE, -700
-            RecoveryPolicy, onWriteEnded, isOvertakenMeanwhile, false, APPENDS_SURVIVE, -300
+            Appends, appended, hasUnknownReservations, false, APPENDS_SURVIVE, -700
+            Appends, ended, isOvertakenMeanwhile, false, APPENDS_SURVIVE, -300
             # The late end of a write gets a new lock.
-            RequestScheduler, forward, needsNewLock, false, NO_STALE_READ, -379
+            RecoveryPolicy, forward, needsNewLock, false, NO_STALE_READ, -379
             # Before the handover of the next leader, it notifies no other mount.
             Caches, adaptRequest, coversAllFiles, false, NO_STALE_READ, -383
             # The next leader gets the overtaken files, and the recorded replies.
