@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**
  * Records, in the memory of all nodes, the commands to delete chunk copies that chunkservers may still be executing. A

@@ -17,7 +17,7 @@ import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.recovery.PlaceholderPolicy;
+import org.mfsha.moosefs.recovery.placeholders.PlaceholderPolicy;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.MasterProbe;

@@ -11,7 +11,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.recovery.DeletionCheck;
+import org.mfsha.moosefs.recovery.deletions.DeletionCheck;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */

@@ -10,7 +10,7 @@ import org.mfsha.agent.serving.proxy.Pacing;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.InterposerEvent;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**
  * Passes the messages to chunkservers that the interposer has deferred to the components that decide when they are

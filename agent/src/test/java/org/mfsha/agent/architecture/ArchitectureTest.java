@@ -87,7 +87,7 @@ final class ArchitectureTest {
     void recoveryPolicyUsesNoSocketClockOrThread() {
         noClasses()
                 .that()
-                .resideInAPackage("org.mfsha.moosefs.recovery")
+                .resideInAPackage("org.mfsha.moosefs.recovery..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.net..", "java.nio.channels..", "java.nio.file..", "java.util.concurrent..")

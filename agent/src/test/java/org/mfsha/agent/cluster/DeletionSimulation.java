@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions.Kind;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**
  * Runs the {@link DeletionProtocol}s of a cluster on virtual time, with faults that a seed determines. The election is

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.mfsha.agent.cluster.codec.PeerMessage.Deletions;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /** The network of {@link DeletionSimulation}. It loses, duplicates, delays and reorders datagrams. */
 final class SimulatedDatagrams {

@@ -52,11 +52,11 @@ public record PreviousMaster(
     public enum Evidence {
         /**
          * The changelog has every acknowledged entry. Otherwise the end of a write may be missing, so
-         * {@link InheritedLocks} waits less long for it, and {@link ChunkRepair} erases no empty chunk while a
+         * {@code InheritedLocks} waits less long for it, and {@code ChunkRepair} erases no empty chunk while a
          * chunkserver is absent.
          */
         CHANGELOG_COMPLETE,
-        /** The replies to all logged changes were sent, so {@link Resends} checks only late mounts. */
+        /** The replies to all logged changes were sent, so {@code Resends} checks only late mounts. */
         REPLIES_DELIVERED
     }
 

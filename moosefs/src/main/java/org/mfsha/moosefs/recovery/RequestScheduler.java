@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
-import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.recovery.clients.Request;
+import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 
 /**
  * Queues the requests that must wait, and forwards each as soon as it need not. It knows no reason for a delay: the

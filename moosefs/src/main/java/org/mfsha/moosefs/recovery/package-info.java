@@ -7,7 +7,11 @@
  * corrects those requests individually, and finally hands each client over to a direct connection.
  * {@code docs/design/recovery.md} lists every case.
  *
- * <p>This package performs no I/O and reads no clock. Times are nanoseconds on one monotonic clock, supplied by the
+ * <p>Each protection has a subpackage that owns its tables, and one class that only the policy calls. A protection does
+ * not call another one, except for the queries of {@code LockView} and {@code LateMountView}. All of them share the
+ * packages {@code clients} and {@code protocol}. {@code ArchitectureTest} enforces these rules.
+ *
+ * <p>These packages perform no I/O and read no clock. Times are nanoseconds on one monotonic clock, supplied by the
  * caller. No class is thread-safe unless it is immutable. Source references are to MooseFS 4.59.2 and hold for 3.0.117
  * unless noted.
  */

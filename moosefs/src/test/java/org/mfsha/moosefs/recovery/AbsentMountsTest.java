@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.clients.Effect;
 import org.mfsha.moosefs.takeover.clients.Effect.Append;
 import org.mfsha.moosefs.takeover.clients.Effect.Exchange;

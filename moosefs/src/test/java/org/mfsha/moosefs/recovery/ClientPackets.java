@@ -6,32 +6,32 @@ import org.mfsha.moosefs.wire.Packet;
 
 /**
  * Builds packets of the client protocol as specified in MFSCommunication.h of MooseFS 4.59.2, independently of
- * {@link Messages}.
+ * {@code Messages}.
  */
-final class ClientPackets {
-    static final int NEW_SESSION = 2;
-    static final int RECONNECT = 3;
+public final class ClientPackets {
+    public static final int NEW_SESSION = 2;
+    public static final int RECONNECT = 3;
 
     private ClientPackets() {}
 
-    static Packet read(int id, int inode) {
+    public static Packet read(int id, int inode) {
         return packet(432, buffer().putInt(id).putInt(inode).putInt(0).put((byte) 0));
     }
 
-    static Packet write(int id, int inode) {
+    public static Packet write(int id, int inode) {
         return write(id, inode, 0);
     }
 
-    static Packet write(int id, int inode, int flags) {
+    public static Packet write(int id, int inode, int flags) {
         return packet(434, buffer().putInt(id).putInt(inode).putInt(0).put((byte) flags));
     }
 
-    static Packet writeEnd(int id, int inode, long chunk) {
+    public static Packet writeEnd(int id, int inode, long chunk) {
         return writeEnd(id, inode, chunk, 100, 100);
     }
 
     /** @param sent the number of bytes that were sent, from the start of the file */
-    static Packet writeEnd(int id, int inode, long chunk, long length, int sent) {
+    public static Packet writeEnd(int id, int inode, long chunk, long length, int sent) {
         return packet(
                 436,
                 buffer().putInt(id)
@@ -43,48 +43,48 @@ final class ClientPackets {
                         .putInt(sent));
     }
 
-    static Packet reserve(int id, int inode) {
+    public static Packet reserve(int id, int inode) {
         return truncate(id, inode, 1 | 2 | 8, 10);
     }
 
-    static Packet truncate(int id, int inode, int flags, long length) {
+    public static Packet truncate(int id, int inode, int flags, long length) {
         return packet(
                 464,
                 credentials(buffer().putInt(id).putInt(inode).put((byte) flags)).putLong(length));
     }
 
-    static Packet create(int id, String name) {
+    public static Packet create(int id, String name) {
         return packet(482, credentials(named(id, name).putShort((short) 0644).putShort((short) 022)));
     }
 
-    static Packet lookup(int id, String name) {
+    public static Packet lookup(int id, String name) {
         return packet(406, credentials(named(id, name)));
     }
 
     /** Builds a request that starts with a directory and a name, such as UNLINK. */
-    static Packet onName(int type, int id, String name) {
+    public static Packet onName(int type, int id, String name) {
         return packet(type, credentials(named(id, name)));
     }
 
     /** Builds a LINK or SNAPSHOT. */
-    static Packet onSourceAndName(int type, int id, int source, String name) {
+    public static Packet onSourceAndName(int type, int id, int source, String name) {
         return packet(type, credentials(withName(buffer().putInt(id).putInt(source), name)));
     }
 
-    static Packet rename(int id, String source, String target, int mode) {
+    public static Packet rename(int id, String source, String target, int mode) {
         return packet(424, credentials(withName(named(id, source), target)).put((byte) mode));
     }
 
-    static Packet appendChunks(int id, int target, int source, boolean withSlice) {
+    public static Packet appendChunks(int id, int target, int source, boolean withSlice) {
         ByteBuffer payload = buffer().putInt(id).put(new byte[withSlice ? 1 : 0]);
         return packet(438, credentials(payload.putInt(target).putInt(source).put(new byte[withSlice ? 8 : 0])));
     }
 
-    static Packet flock(int id, int command) {
+    public static Packet flock(int id, int command) {
         return packet(492, buffer().putInt(id).putInt(5).putInt(77).putLong(88).put((byte) command));
     }
 
-    static Packet posixLock(int id, int command, int type) {
+    public static Packet posixLock(int id, int command, int type) {
         return packet(
                 494,
                 buffer().putInt(id)
@@ -98,15 +98,15 @@ final class ClientPackets {
     }
 
     /** Builds a request whose content the proxy does not read. */
-    static Packet other(int type, int id) {
+    public static Packet other(int type, int id) {
         return packet(type, buffer().putInt(id).put(new byte[24]));
     }
 
-    static Packet status(int requestType, int id, int status) {
+    public static Packet status(int requestType, int id, int status) {
         return packet(requestType + 1, buffer().putInt(id).put((byte) status));
     }
 
-    static Packet chunkLocationReply(int requestType, int id, long chunk, int copies) {
+    public static Packet chunkLocationReply(int requestType, int id, long chunk, int copies) {
         return packet(
                 requestType + 1,
                 buffer().putInt(id)
@@ -117,11 +117,11 @@ final class ClientPackets {
                         .put(new byte[14 * copies]));
     }
 
-    static Packet lookupReply(int id, int inode, int flags) {
+    public static Packet lookupReply(int id, int inode, int flags) {
         return packet(407, attributes(buffer().putInt(id).putInt(inode)).putShort((short) flags));
     }
 
-    static Packet lookupReply(int id, int inode, long chunk, int copies) {
+    public static Packet lookupReply(int id, int inode, long chunk, int copies) {
         return packet(
                 407,
                 buffer().put(lookupReply(id, inode, 0x1ff).payload())
@@ -132,7 +132,7 @@ final class ClientPackets {
     }
 
     /** Builds the reply to GETATTR for a regular file. */
-    static Packet lengthReply(int id, long length) {
+    public static Packet lengthReply(int id, long length) {
         return packet(
                 409,
                 buffer().putInt(id)
@@ -143,21 +143,21 @@ final class ClientPackets {
     }
 
     /** Builds the reply to the CHECK of one chunk. */
-    static Packet checkReply(int id, long chunk) {
+    public static Packet checkReply(int id, long chunk) {
         return packet(441, buffer().putInt(id).putLong(chunk).putInt(1));
     }
 
-    static Packet lengthChanged(int inode, long length) {
+    public static Packet lengthChanged(int inode, long length) {
         return packet(703, buffer().putInt(0).putInt(inode).putLong(length));
     }
 
     /** Builds the proxy's invalidation of one chunk: it has an id that does not exist, no version and no length. */
-    static Packet invalidation(int inode, int index) {
+    public static Packet invalidation(int inode, int index) {
         return packet(702, invalidationOf(inode, index));
     }
 
     /** Builds the proxy's invalidation of 2 GiB, which starts at this chunk. */
-    static Packet rangeInvalidation(int inode, int index) {
+    public static Packet rangeInvalidation(int inode, int index) {
         return packet(702, invalidationOf(inode, index).putInt(0).putInt(1 << 31));
     }
 

@@ -16,14 +16,15 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
-import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.moosefs.recovery.Messages.Slot;
+import org.mfsha.moosefs.recovery.protocol.ClientSession;
+import org.mfsha.moosefs.recovery.protocol.Messages;
+import org.mfsha.moosefs.recovery.registration.Registration;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
@@ -106,58 +107,6 @@ final class HostileClientsTest {
 
         assertThat(mount.client.requests()).isEmpty();
         assertThat(mount.retainedBytes()).isGreaterThan(count * Integer.BYTES);
-    }
-
-    @Test
-    void tickOnlyOffersTheInvalidationsOfAConnection() {
-        var scenario = new Scenario(Map.of(1L, Set.of(1L)));
-        scenario.startHandover();
-        List<Packet> sent = new ArrayList<>();
-        List<LongConsumer> offered = new ArrayList<>();
-        var endpoint = new Client.Endpoint() {
-            @Override
-            public void toMaster(Packet packet) {}
-
-            @Override
-            public void toClient(Packet packet) {
-                sent.add(packet);
-            }
-
-            @Override
-            public void handOver() {}
-
-            @Override
-            public void offer(LongConsumer work, long now) {
-                offered.add(work);
-            }
-        };
-        var session = new ClientSession(1, ClientPackets.RECONNECT, new MooseVersion(4, 59, 2), 0);
-        Client client = scenario.policy.open(endpoint, session, scenario.now);
-        scenario.policy.onReply(client, ClientPackets.lengthReply(Client.UNLOCK_ID - 1, 1L << 50), scenario.now);
-        sent.clear();
-
-        scenario.advance(100);
-
-        assertThat(sent).isEmpty();
-        offered.getLast().accept(scenario.now);
-        assertThat(sent).hasSize(CacheRefresh.MAX_INVALIDATIONS_PER_TICK);
-    }
-
-    @Test
-    void tracksALimitedNumberOfBufferedWritesAndReportsTheOthersAsAtRisk() {
-        var writes = new BufferedWrites(Scenario.inherited(Map.of()), 0);
-        IntStream.range(0, 100_000).forEach(index -> writes.requested(1, new Slot(1, index), true, 0));
-
-        writes.requested(2, new Slot(2, 0), true, 0);
-
-        assertThat(writes.describe().count()).isEqualTo(16_384 + 1);
-        assertThat(writes.hasTimedOut(1)).isTrue();
-        assertThat(writes.hasTimedOut(2)).isFalse();
-
-        LongStream.range(3, 100_000).forEach(session -> writes.requested(session, new Slot(session, 0), true, 0));
-
-        assertThat(writes.describe().count()).isEqualTo(65_536);
-        assertThat(writes.hasTimedOut(99_999)).isTrue();
     }
 
     @Test

@@ -13,6 +13,9 @@ import java.util.PrimitiveIterator;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.moosefs.recovery.PreviousMaster.Evidence;
+import org.mfsha.moosefs.recovery.clients.Client;
+import org.mfsha.moosefs.recovery.protocol.ClientSession;
+import org.mfsha.moosefs.recovery.registration.Registration;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
@@ -24,14 +27,14 @@ import org.mfsha.moosefs.wire.Packet;
 import org.mfsha.moosefs.wire.ProtocolException;
 
 /** Drives a {@link RecoveryPolicy} on virtual time. The test acts as both the clients and the master. */
-final class Scenario {
-    static final Registration.Progress NO_CHUNKSERVER = Registration.Progress.NONE;
-    static final Registration.Progress CONNECTED = progress(false, false);
-    static final Registration.Progress REGISTERING = progress(true, false);
-    static final Registration.Progress FINISHED = progress(true, true);
+public final class Scenario {
+    public static final Registration.Progress NO_CHUNKSERVER = Registration.Progress.NONE;
+    public static final Registration.Progress CONNECTED = progress(false, false);
+    public static final Registration.Progress REGISTERING = progress(true, false);
+    public static final Registration.Progress FINISHED = progress(true, true);
 
     /** Registration has finished without a chunkserver that was lost with the previous leader's host. */
-    static final Registration.Progress CHUNKSERVER_ABSENT =
+    public static final Registration.Progress CHUNKSERVER_ABSENT =
             new Registration.Progress(1, 1, true, 1, 2, Optional.empty(), true, true, true, true);
 
     private final InheritedState inherited;
@@ -43,18 +46,18 @@ final class Scenario {
     private ChunkResolution chunks = ChunkResolution.NONE;
     private AbsentMounts absent = AbsentMounts.NONE;
 
-    RecoveryPolicy policy;
-    Registration.Progress registration = REGISTERING;
+    public RecoveryPolicy policy;
+    public Registration.Progress registration = REGISTERING;
 
     /** Virtual time in nanoseconds. Starts close to the overflow of a long, which a monotonic clock may reach. */
-    long now = Long.MAX_VALUE - Duration.ofHours(1).toNanos();
+    public long now = Long.MAX_VALUE - Duration.ofHours(1).toNanos();
 
     /** @param openers the sessions that have each inode open */
-    Scenario(Map<Long, Set<Long>> openers, OpenWrite... writes) {
+    public Scenario(Map<Long, Set<Long>> openers, OpenWrite... writes) {
         this(inherited(openers, writes), true, Duration.ofMillis(600));
     }
 
-    Scenario(InheritedState inherited, boolean changelogComplete, Duration outage) {
+    public Scenario(InheritedState inherited, boolean changelogComplete, Duration outage) {
         this.inherited = inherited;
         this.outage = outage;
         if (changelogComplete) {
@@ -70,43 +73,43 @@ final class Scenario {
         advance(0);
     }
 
-    void restartWithReservationsOf(Set<Long> sessions) {
+    public void restartWithReservationsOf(Set<Long> sessions) {
         carriedOver = sessions;
         restart();
     }
 
-    void restartWithRestored(List<Reserved> files) {
+    public void restartWithRestored(List<Reserved> files) {
         restored = files;
         restart();
     }
 
-    void restartWithDeparted(Map<Long, Duration> sessions) {
+    public void restartWithDeparted(Map<Long, Duration> sessions) {
         disconnectedFor = sessions;
         restart();
     }
 
-    void restartWithUndone(List<ChunkResolution.Undone> undone) {
+    public void restartWithUndone(List<ChunkResolution.Undone> undone) {
         chunks = new ChunkResolution(List.of(), undone, Set.of(), List.of());
         restart();
     }
 
-    void restartWithAbsent(AbsentMounts mounts) {
+    public void restartWithAbsent(AbsentMounts mounts) {
         absent = mounts;
         restart();
     }
 
-    void restartWithRepliesDelivered() {
+    public void restartWithRepliesDelivered() {
         evidence.add(Evidence.REPLIES_DELIVERED);
         restart();
     }
 
-    static InheritedState inherited(Map<Long, Set<Long>> openers, OpenWrite... writes) {
+    public static InheritedState inherited(Map<Long, Set<Long>> openers, OpenWrite... writes) {
         Set<Long> sessions = openers.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
         return new InheritedState(
                 List.of(writes), List.of(), sessions, new Openers(openers), UnansweredChanges.NONE, Map.of());
     }
 
-    record Openers(Map<Long, Set<Long>> byInode) implements InheritedState.OpenFiles {
+    public record Openers(Map<Long, Set<Long>> byInode) implements InheritedState.OpenFiles {
         @Override
         public boolean isOpen(long session, long inode) {
             return byInode.getOrDefault(inode, Set.of()).contains(session);
@@ -122,7 +125,7 @@ final class Scenario {
         }
     }
 
-    static OpenWrite openWrite(long chunk, long inode, boolean shared) {
+    public static OpenWrite openWrite(long chunk, long inode, boolean shared) {
         return new OpenWrite(chunk, inode, 0, shared, false, 0, Duration.ofSeconds(81), Duration.ofMinutes(2), 0);
     }
 
@@ -131,7 +134,7 @@ final class Scenario {
     }
 
     /** Advances virtual time, with a tick every 10 ms and one at the end. */
-    void advance(long millis) {
+    public void advance(long millis) {
         long remaining = millis;
         do {
             now += Duration.ofMillis(Math.min(10, remaining)).toNanos();
@@ -140,18 +143,18 @@ final class Scenario {
         } while (remaining > 0);
     }
 
-    void registration(Registration.Progress progress) {
+    public void registration(Registration.Progress progress) {
         registration = progress;
         advance(0);
     }
 
-    void startHandover() {
+    public void startHandover() {
         policy.startHandover(now);
         registration(FINISHED);
     }
 
     /** Reconnects a session, and asserts that the proxy sends nothing of its own. */
-    Mount reconnect(long session) {
+    public Mount reconnect(long session) {
         var mount = new Mount(session);
         mount.assertMasterReceived();
         mount.assertClientReceived();
@@ -159,17 +162,17 @@ final class Scenario {
     }
 
     /** A proxied client connection that records the packets sent to each side. */
-    final class Mount implements Client.Endpoint {
-        final Client client;
-        final List<Packet> toMaster = new ArrayList<>();
-        final List<Packet> toClient = new ArrayList<>();
-        boolean handedOver;
+    public final class Mount implements Client.Endpoint {
+        public final Client client;
+        public final List<Packet> toMaster = new ArrayList<>();
+        public final List<Packet> toClient = new ArrayList<>();
+        public boolean handedOver;
 
-        Mount(long session) {
+        public Mount(long session) {
             this(new ClientSession(session, ClientPackets.RECONNECT, new MooseVersion(4, 59, 2), 0));
         }
 
-        Mount(ClientSession session) {
+        public Mount(ClientSession session) {
             client = policy.open(this, session, now);
         }
 
@@ -191,7 +194,7 @@ final class Scenario {
             handedOver = true;
         }
 
-        void clientSends(Packet request) {
+        public void clientSends(Packet request) {
             try {
                 policy.onRequest(client, request, now);
             } catch (ProtocolException e) {
@@ -199,37 +202,37 @@ final class Scenario {
             }
         }
 
-        int retainedBytes() {
+        public int retainedBytes() {
             return policy.retainedBytes(client);
         }
 
-        void masterSends(Packet reply) {
+        public void masterSends(Packet reply) {
             policy.onReply(client, reply, now);
         }
 
         /** Sends the request and asserts that it reaches the master immediately and unchanged. */
-        void assertForwarded(Packet request) {
+        public void assertForwarded(Packet request) {
             clientSends(request);
             assertMasterReceived(request);
         }
 
-        void assertDelayed(Packet request) {
+        public void assertDelayed(Packet request) {
             clientSends(request);
             assertMasterReceived();
         }
 
         /** Sends the reply from the master and asserts that it reaches the client immediately and unchanged. */
-        void assertDelivered(Packet reply) {
+        public void assertDelivered(Packet reply) {
             masterSends(reply);
             assertClientReceived(reply);
         }
 
         /** Asserts that the master has received exactly these packets since the last call. */
-        void assertMasterReceived(Packet... expected) {
+        public void assertMasterReceived(Packet... expected) {
             assertReceived(toMaster, expected);
         }
 
-        void assertClientReceived(Packet... expected) {
+        public void assertClientReceived(Packet... expected) {
             assertReceived(toClient, expected);
         }
 

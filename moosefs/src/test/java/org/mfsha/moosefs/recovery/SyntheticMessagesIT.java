@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.testing.RealMaster;
 import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Packet;

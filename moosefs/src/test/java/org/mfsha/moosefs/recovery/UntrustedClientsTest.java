@@ -18,6 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.recovery.clients.Sessions;
+import org.mfsha.moosefs.recovery.protocol.ClientSession;
+import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.clients.InheritedState.OpenWrite;
 import org.mfsha.moosefs.wire.MooseVersion;
 

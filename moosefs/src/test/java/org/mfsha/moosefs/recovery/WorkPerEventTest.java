@@ -18,6 +18,7 @@ import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.MetadataException;
 import org.mfsha.moosefs.files.MetadataFile;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
+import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.ids.LostTail;

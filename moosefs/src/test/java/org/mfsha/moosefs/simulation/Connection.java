@@ -2,7 +2,7 @@ package org.mfsha.moosefs.simulation;
 
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.mfsha.moosefs.recovery.Client;
+import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.wire.Packet;
 
 /** A mount's connection to mfsmaster, either direct or through the proxy. */

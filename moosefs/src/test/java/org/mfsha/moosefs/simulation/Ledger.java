@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.mfsha.moosefs.recovery.AppendRisks;
+import org.mfsha.moosefs.recovery.appends.AppendRisks;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /**

@@ -16,7 +16,7 @@ import org.mfsha.moosefs.recovery.RecoveryPolicy;
  * The recovery policy with one protection switched off. The product has no switches for this: the variant is a copy of
  * its bytecode in which one method ignores the result of a call.
  *
- * @param type the simple name of a class of the policy, or the name of another class below {@code org.mfsha.moosefs}
+ * @param type the name of a class below the package of the policy, or of one in {@code takeover}
  * @param method the calling method; it includes its lambdas
  * @param call the name of a method that returns a boolean, optionally after the simple name of its class and a dot
  * @param result the value that replaces the result
@@ -25,7 +25,7 @@ record Variant(String type, String method, String call, boolean result) {
     private static final String MODULE = "org.mfsha.moosefs.";
 
     private String className() {
-        return type.contains(".") ? MODULE + type : RecoveryPolicy.class.getPackageName() + "." + type;
+        return type.startsWith("takeover.") ? MODULE + type : RecoveryPolicy.class.getPackageName() + "." + type;
     }
 
     /** Returns a function from a seed to its violation of the invariant, or else to the empty string. */

@@ -8,7 +8,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Scope;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.Message;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /**
  * A message that one agent sends to another in a single datagram. Anything that only the status needs belongs in the

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.RegistrationPacer;
+import org.mfsha.moosefs.recovery.registration.Registration;
+import org.mfsha.moosefs.recovery.registration.RegistrationPacer;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**

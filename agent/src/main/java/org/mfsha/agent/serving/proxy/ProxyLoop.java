@@ -32,9 +32,9 @@ import org.mfsha.linux.net.LoanChannel;
 import org.mfsha.linux.net.LoanEvent;
 import org.mfsha.linux.net.Poller;
 import org.mfsha.moosefs.recovery.AbsentMounts;
-import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
-import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.recovery.appends.AppendRisks;
+import org.mfsha.moosefs.recovery.registration.Registration;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**

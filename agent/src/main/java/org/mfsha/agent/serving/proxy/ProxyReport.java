@@ -2,9 +2,9 @@ package org.mfsha.agent.serving.proxy;
 
 import java.time.Duration;
 import java.util.Set;
-import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
-import org.mfsha.moosefs.recovery.ResendReport;
+import org.mfsha.moosefs.recovery.appends.AppendRisks;
+import org.mfsha.moosefs.recovery.resends.ResendReport;
 
 /**
  * The state of the recovery proxy, for other threads. The counters are those of

@@ -43,11 +43,11 @@ import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.LoanChannel;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.recovery.AbsentMounts;
-import org.mfsha.moosefs.recovery.AppendRisks;
 import org.mfsha.moosefs.recovery.PreviousMaster;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
-import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.ResendReport;
+import org.mfsha.moosefs.recovery.appends.AppendRisks;
+import org.mfsha.moosefs.recovery.registration.Registration;
+import org.mfsha.moosefs.recovery.resends.ResendReport;
 import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.wire.MasterProbe;
 

@@ -17,7 +17,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
-import org.mfsha.moosefs.recovery.Registration;
+import org.mfsha.moosefs.recovery.registration.Registration;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverProbe;
 import org.mfsha.moosefs.wire.MasterProbe;

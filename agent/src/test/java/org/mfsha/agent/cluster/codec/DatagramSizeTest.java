@@ -35,7 +35,7 @@ import org.mfsha.core.protocol.Message;
 import org.mfsha.core.protocol.Pause;
 import org.mfsha.core.protocol.ReplicaStatus;
 import org.mfsha.core.protocol.Resignation;
-import org.mfsha.moosefs.recovery.Deletion;
+import org.mfsha.moosefs.recovery.deletions.Deletion;
 
 /** Checks that the longest message of each type fits into a datagram. Random content keeps it from compressing well. */
 final class DatagramSizeTest {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
-import org.mfsha.moosefs.recovery.Registration;
-import org.mfsha.moosefs.recovery.RegistrationPacer.Demand;
+import org.mfsha.moosefs.recovery.registration.Registration;
+import org.mfsha.moosefs.recovery.registration.RegistrationPacer.Demand;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 class PacingTest {

@@ -1,0 +1,14 @@
+/**
+ * Handles the master's write locks on chunks; see "Chunk locks and snapshots" in docs/design/recovery.md.
+ *
+ * <p>The policy calls {@code ChunkLocks}, and other protections query it through {@code LockView}. It has these parts:
+ *
+ * <ul>
+ *   <li>{@code GrantedLocks} mirrors the locks of the new master, so that requests wait for them in the proxy.
+ *   <li>{@code InheritedLocks} determines when a lock of the previous master may be taken over or released.
+ *   <li>{@code Unlocks} releases those locks.
+ *   <li>{@code LateWrites} gets a new lock for a mount that returns after that.
+ *   <li>{@code SnapshotReads} repeats the reads that wait in the master for a lock of another file.
+ * </ul>
+ */
+package org.mfsha.moosefs.recovery.locks;
