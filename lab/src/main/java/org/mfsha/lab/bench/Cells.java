@@ -67,12 +67,6 @@ final class Cells {
                     stall(Tool.MFSHA, Case.HOST_LOSS, 20_000, 2, 2, "-2-chunkservers-" + Trial.id(profile), profile))
             .toList();
 
-    private static final List<Cell> REGISTRATION = List.of(
-            registration(40, Trial.Activity.JOBS, ""),
-            registration(16, Trial.Activity.JOBS, ""),
-            registration(4, Trial.Activity.JOBS, ""),
-            registration(16, Trial.Activity.IDLE, "-idle"));
-
     private static final List<Cell> CONVERGED = List.of(
             converged(new ConvergedTrial(ConvergedTrial.Event.HOST_LOSS, 2, 1), ""),
             converged(new ConvergedTrial(ConvergedTrial.Event.STANDBY_LOSS, 2, 1), ""),
@@ -113,7 +107,7 @@ final class Cells {
             limit("open-files", new LargeSiteTrial(Case.HOST_LOSS, 500, 20_000, 0, 0)),
             limit("locks", new LargeSiteTrial(Case.HOST_LOSS, 500, 200, 200, 0)));
 
-    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, REGISTRATION, CONVERGED, SITE, FAULTS, LARGE)
+    static final List<Cell> ALL = Stream.of(DEFAULT, OPTIONAL, PROFILES, CONVERGED, SITE, FAULTS, LARGE)
             .flatMap(List::stream)
             .toList();
 
@@ -126,8 +120,6 @@ final class Cells {
             COMPARISON,
             "profiles",
             PROFILES,
-            "registration",
-            REGISTRATION,
             "converged",
             CONVERGED,
             "site",
@@ -198,19 +190,6 @@ final class Cells {
                 system.equals(RetryErrorTrial.UCARP) ? 200 : 90,
                 Map.of("jobs", RetryErrorTrial.JOBS),
                 (runner, _) -> runner.retryErrors(system));
-    }
-
-    private static Cell registration(int chunkservers, Trial.Activity activity, String suffix) {
-        long files = 5 * MILLION;
-        return new Cell(
-                "registration-" + chunkservers + "-chunkservers" + suffix,
-                "registration",
-                TRIALS,
-                180,
-                Map.of("files", files, "chunkservers", chunkservers, "activity", Trial.id(activity)),
-                (runner, trial) -> runner.registration(
-                        new Trial(trial, Tool.MFSHA, Case.HOST_LOSS, files, chunkservers, 2, HostProfile.PLAIN),
-                        activity));
     }
 
     private static Cell converged(ConvergedTrial trial, String suffix) {

@@ -1,26 +1,19 @@
 package org.mfsha.lab.bench;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.mfsha.lab.Host;
-import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabCleanup;
 import org.mfsha.lab.LabSpec;
-import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.RecoveryWait;
 import org.mfsha.lab.bench.Trial.Tool;
 import org.mfsha.lab.load.ColdFiles;
 import org.mfsha.lab.system.Commands;
-import org.mfsha.lab.system.HostProcess;
 
 /**
  * Runs {@link RecoveryTrial}s one after another. Consecutive trials of mfsha at one size share a cluster, as long as it
@@ -62,48 +55,18 @@ final class RecoverySeries implements AutoCloseable {
 
     /** Runs a trial under the open-loop load. */
     Result run(Trial trial) throws IOException, InterruptedException, TimeoutException {
-        return run(trial, Trial.Activity.OPEN_LOOP, true);
-    }
-
-    /** Runs a trial of mfsha twice: without and with the pacing of chunk registration. */
-    Result comparePacing(Trial trial, Trial.Activity activity)
-            throws IOException, InterruptedException, TimeoutException {
-        Map<String, Object> results = new LinkedHashMap<>();
-        for (String variant : List.of("unpaced", "paced")) {
-            Result result = run(trial, activity, variant.equals("paced"));
-            if (result.outcome() != Result.Outcome.OK) {
-                return Result.failed(variant + ": " + result.note());
-            }
-            results.put(variant, result.values());
-        }
-        return Result.ok(results);
-    }
-
-    private Result run(Trial trial, Trial.Activity activity, boolean paced)
-            throws IOException, InterruptedException, TimeoutException {
         boolean reusable = false;
         try {
             Cluster cluster = prepareCluster(trial);
             SystemUnderTest system = cluster.system();
             String leader = system.leader().orElseThrow(() -> new IOException("no leader before the fault"));
-            if (activity != Trial.Activity.OPEN_LOOP) {
-                yieldCpus(system.lab());
-            }
-            Path noPacing = system.lab()
-                    .host(system.lab().otherCandidate(leader))
-                    .var("mfsha")
-                    .resolve("no-pacing");
-            if (!paced) {
-                Files.createFile(noPacing);
-            }
             int before = cluster.files().remaining();
             Result result;
             renice(DAEMON_NICE_LEVEL);
             try {
-                result = new RecoveryTrial(system, trial, activity, cluster.files(), leader).run();
+                result = new RecoveryTrial(system, trial, cluster.files(), leader).run();
             } finally {
                 renice(0);
-                Files.deleteIfExists(noPacing);
             }
             int used = before - cluster.files().remaining();
             reusable = trial.tool() == Tool.MFSHA
@@ -116,25 +79,6 @@ final class RecoverySeries implements AutoCloseable {
         } finally {
             if (!reusable) {
                 close();
-            }
-        }
-    }
-
-    /**
-     * Makes the chunkservers leave the CPUs to the master and the clients, as they do on hosts of their own. Even an
-     * idle one wakes up every millisecond (hddspacemgr.c, 4.59.2). Timer slack delays timeouts, but not the reaction to
-     * a packet (prctl(2)).
-     */
-    private static void yieldCpus(Lab lab) throws IOException, InterruptedException {
-        for (Host host : lab.hosts(HostKind.CHUNKSERVER)) {
-            for (HostProcess process : lab.processes(host.name(), ProcessSelector.ALL)) {
-                // Threads may exit meanwhile, and not every kernel has autogroups.
-                Commands.tryRun(List.of(
-                        "sh",
-                        "-c",
-                        "cd /proc/$0/task && { renice 19 -p *; echo 19 >../autogroup;"
-                                + " for thread in *; do echo 50000000 >/proc/$thread/timerslack_ns; done; }",
-                        Long.toString(process.pid())));
             }
         }
     }

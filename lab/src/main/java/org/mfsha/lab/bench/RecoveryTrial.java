@@ -25,11 +25,8 @@ import org.mfsha.lab.load.DualTimestamp;
  * @param system the system under test; it must have a leader and a standby, and all chunks must be registered
  * @param leader the host that fails
  */
-record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activity, ColdFiles files, String leader) {
+record RecoveryTrial(SystemUnderTest system, Trial trial, ColdFiles files, String leader) {
     private static final long WARM_UP_MILLIS = 1500;
-
-    /** The time before the fault in which the normal speed of the sequential jobs is measured. */
-    private static final Duration BASELINE = Duration.ofSeconds(3);
 
     /** The load continues this long after recovery, to include the clients' move to direct connections. */
     private static final long POST_RECOVERY_MILLIS = 3000;
@@ -52,19 +49,10 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
         Lab lab = system.lab();
         String successor = lab.otherCandidate(leader);
         Map<String, Object> result = new LinkedHashMap<>();
-        if (activity == Trial.Activity.IDLE) {
-            observe(successor, inject(result), result);
-            return Result.ok(result);
-        }
         String timedOut = "";
         DualTimestamp fault;
         ColdReport all;
-        try (ColdLoad load = ColdLoad.start(lab, files);
-                var jobs = new SequentialJobs()) {
-            if (activity == Trial.Activity.JOBS) {
-                jobs.startStandardJobs(lab.mount("client1"));
-                Thread.sleep(BASELINE);
-            }
+        try (ColdLoad load = ColdLoad.start(lab, files)) {
             TimeUnit.MILLISECONDS.sleep(WARM_UP_MILLIS);
             fault = inject(result);
             try {
@@ -75,10 +63,6 @@ record RecoveryTrial(SystemUnderTest system, Trial trial, Trial.Activity activit
             }
             result.put("observed_ms", millisSince(fault, System.nanoTime()));
             all = load.stop(OPERATION_TIMEOUT);
-            jobs.stop(OPERATION_TIMEOUT)
-                    .forEach((job, completions) -> result.put(
-                            job + "_per_half_second",
-                            SequentialJobs.histogram(completions, fault.nanos() - BASELINE.toNanos())));
         }
         ColdReport affected = all.since(fault.nanos());
         if (affected.unfinished() > 0 && timedOut.isEmpty()) {

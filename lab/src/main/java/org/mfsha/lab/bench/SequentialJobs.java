@@ -99,16 +99,6 @@ final class SequentialJobs implements AutoCloseable {
         return completions;
     }
 
-    /** Counts the operations in each half second since the given time. The last, incomplete interval is omitted. */
-    static int[] histogram(long[] completions, long sinceNanos) {
-        int[] counts = new int[(int) ((completions[completions.length - 1] - sinceNanos) / STEP_NANOS)];
-        LongStream.of(completions)
-                .map(at -> Math.floorDiv(at - sinceNanos, STEP_NANOS))
-                .filter(step -> step >= 0 && step < counts.length)
-                .forEach(step -> counts[(int) step]++);
-        return counts;
-    }
-
     @Override
     public void close() {
         stopped.countDown();

@@ -9,15 +9,6 @@ import org.mfsha.lab.HostProfile;
  * @param run the number within the series, starting at 1
  */
 record Trial(int run, Tool tool, Case fault, long files, int chunkservers, int mounts, HostProfile profile) {
-    /** What the clients do during a trial. */
-    enum Activity {
-        IDLE,
-        /** Runs {@link org.mfsha.lab.load.ColdLoad}. */
-        OPEN_LOOP,
-        /** Also runs {@link SequentialJobs}. */
-        JOBS
-    }
-
     /** A failover tool to compare. */
     enum Tool {
         /** mfsha with its built-in election. */

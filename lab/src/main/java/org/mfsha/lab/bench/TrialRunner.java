@@ -83,11 +83,6 @@ public final class TrialRunner extends Experiment {
         return series.run(trial);
     }
 
-    Result registration(Trial trial, Trial.Activity activity)
-            throws IOException, InterruptedException, TimeoutException {
-        return series.comparePacing(trial, activity);
-    }
-
     Result converged(ConvergedTrial trial, String cell, int run)
             throws IOException, InterruptedException, TimeoutException {
         try (LabCleanup cluster = guard(trial.start(nextCluster()), cell + "-" + run)) {

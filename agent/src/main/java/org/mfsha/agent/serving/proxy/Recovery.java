@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -171,11 +170,8 @@ public final class Recovery implements AutoCloseable {
     /** Makes the interposer lend the sockets of the clients. Their requests wait until {@link #start}. */
     public static Recovery prepare(
             VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
-        // The benchmarks create this file for their comparison with an unpaced registration.
-        boolean paced = Files.notExists(config.local().dataPath().resolve("no-pacing"));
         var pacing = new Pacing(
-                paced ? interposer::startRegistrationTurn : _ -> {},
-                formerPeers.chunkservers().size());
+                interposer::startRegistrationTurn, formerPeers.chunkservers().size());
         var recovery = new Recovery(virtualIp, interposer, formerPeers, cluster.chunkservers(), pacing, config);
         recovery.loans = recovery.startLending();
         if (recovery.isProxying()
