@@ -369,6 +369,7 @@ final class ProxyConnection implements Client.Endpoint, Evictions.Holder {
             } catch (RuntimeException e) {
                 fail(e);
             }
+            context.onOutput.accept(this); // The work changes the connection's memory even if it sends nothing.
         }
     }
 

@@ -276,6 +276,7 @@ final class ProxyLoop {
         return suspended && suspendedAt.isEmpty();
     }
 
+    /** Flushes the connections that have had a turn or have got output, and counts their memory again. */
     private void flushAll() {
         while (!unflushed.isEmpty()) {
             List<ProxyConnection> due = List.copyOf(unflushed);
@@ -294,16 +295,12 @@ final class ProxyLoop {
         }
     }
 
-    /** Counts the memory of all connections anew, and closes some if it exceeds the limit. */
+    /** Closes connections until the others are within the memory limit. */
     private void limitMemory() {
-        connections.values().forEach(connection -> retainedBytes += connection.takeGrowth());
-        if (retainedBytes > MAX_RETAINED_BYTES) {
-            List<ProxyConnection> open = connections.values().stream()
-                    .filter(each -> !each.isClosed())
-                    .toList();
-            Evictions.choose(open, MAX_RETAINED_BYTES - MIN_FREED_BYTES)
-                    .forEach(each -> each.evict("the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB"));
-        }
+        List<ProxyConnection> open =
+                connections.values().stream().filter(each -> !each.isClosed()).toList();
+        Evictions.choose(open, MAX_RETAINED_BYTES - MIN_FREED_BYTES)
+                .forEach(each -> each.evict("the proxy's buffers exceed " + (MAX_RETAINED_BYTES >> 20) + " MiB"));
     }
 
     /** Returns how many clients the proxy can serve. Each takes two descriptors. */
@@ -420,7 +417,6 @@ final class ProxyLoop {
 
     private void tick(long now) throws IOException {
         connections.values().forEach(connection -> connection.tick(now));
-        limitMemory();
         Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
         boolean unreachable = suspended || heldSince.isPresent();
         if (unreachable && suspendedAt.isEmpty()) {

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Request;
+import org.mfsha.moosefs.recovery.clients.TableSlots;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.recovery.protocol.Messages.Slot;
 import org.mfsha.moosefs.wire.MooseConstants;
@@ -99,8 +100,8 @@ final class CacheRefresh {
     private boolean hasInvalidations;
     private int sentSinceTick;
 
-    /** The most elements that {@link #chunks} and the tables have had. Their arrays never shrink. */
-    private int peakEntries;
+    /** Covers {@link #chunks} and the tables. */
+    private final TableSlots slots = new TableSlots();
 
     private long queueEndsAt;
     private long readsEndAt;
@@ -117,7 +118,7 @@ final class CacheRefresh {
     /** Starts to invalidate these chunks. Call this at most once. */
     void invalidate(List<Slot> changed, long now) {
         chunks = new ArrayDeque<>(changed);
-        peakEntries = Math.max(peakEntries, changed.size());
+        slots.holds(changed.size());
         hasInvalidations |= !changed.isEmpty();
         sendInvalidations(now);
     }
@@ -264,7 +265,7 @@ final class CacheRefresh {
 
     int retainedBytes() {
         int entries = preferred.size() + urgent.size() + queries.size() + remainders.size() + unapplied.size();
-        peakEntries = Math.max(peakEntries, entries);
-        return peakEntries * Client.BYTES_PER_TABLE_SLOT + entries * BYTES_PER_TABLE_ENTRY;
+        slots.holds(entries);
+        return slots.bytes() + entries * BYTES_PER_TABLE_ENTRY;
     }
 }

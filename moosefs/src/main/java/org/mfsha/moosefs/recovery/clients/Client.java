@@ -29,12 +29,6 @@ public final class Client {
      */
     public static final int UNLOCK_ID = -1;
 
-    /** What a hash table keeps for each entry that it has once had. */
-    public static final int BYTES_PER_TABLE_SLOT = 12;
-
-    /** A hash table holds so many entries before it first grows. */
-    private static final int INITIAL_TABLE_ENTRIES = 12;
-
     /** A request with its entries in all tables of the policy. A delayed or repeated read has the most. */
     private static final int REQUEST_OVERHEAD_BYTES = 600;
 
@@ -80,9 +74,9 @@ public final class Client {
     private final ClientSession session;
     private final boolean readOnly;
     private final Map<Integer, Request> requests = new HashMap<>();
+    private final TableSlots slots = new TableSlots();
     private boolean resumed;
     private int requestBytes;
-    private int peakEntries;
     private long ownRequestsInFlight;
 
     Client(Endpoint endpoint, ClientSession session, boolean readOnly) {
@@ -93,8 +87,7 @@ public final class Client {
 
     /** Returns the approximate memory of the unanswered requests and of their table, in bytes. */
     public int requestBytes() {
-        int addedSlots = Math.max(0, peakEntries - INITIAL_TABLE_ENTRIES);
-        return requestBytes + addedSlots * BYTES_PER_TABLE_SLOT;
+        return requestBytes + slots.bytes();
     }
 
     /** Returns the session of the previous master that this connection continues, or empty for a new session. */
@@ -210,7 +203,7 @@ public final class Client {
         }
         requests.put(request.id(), request);
         requestBytes += size(request);
-        peakEntries = Math.max(peakEntries, requests.size());
+        slots.holds(requests.size());
     }
 
     /** Removes a request, unless another one has its id by now. */
