@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.mfsha.lab.ClientTools;
@@ -319,18 +320,20 @@ final class FsxFile implements Subject {
     private void awaitInvalidations() {
         String name = path + ".probe" + probeCount++;
         Path onOtherMount = mounts.get((turn + 1) % mounts.size()).resolve(name);
-        List<InvalidationProbe> sent = new ArrayList<>();
-        run(Kind.READ, () -> sent.add(InvalidationProbe.send(mounts.get(turn).resolve(name), onOtherMount)));
-        for (InvalidationProbe probe : sent) {
-            try (probe) {
-                var arrived = new AtomicBoolean();
-                var _ = repeatUntil(QUEUE_TIMEOUT, () -> {
-                    run(Kind.READ, () -> arrived.set(probe.hasArrived()));
-                    return arrived.get();
-                });
-            } catch (IOException error) {
-                LOG.log(Level.DEBUG, "could not close " + name, error); // It was only read.
-            }
+        var sent = new AtomicReference<InvalidationProbe>();
+        run(Kind.READ, () -> sent.set(InvalidationProbe.send(mounts.get(turn).resolve(name), onOtherMount)));
+        InvalidationProbe probe = sent.get();
+        if (probe == null) {
+            return; // The failure has made this file unusable.
+        }
+        try (probe) {
+            var arrived = new AtomicBoolean();
+            var _ = repeatUntil(QUEUE_TIMEOUT, () -> {
+                run(Kind.READ, () -> arrived.set(probe.hasArrived()));
+                return arrived.get();
+            });
+        } catch (IOException error) {
+            LOG.log(Level.DEBUG, "could not close " + name, error); // It was only read.
         }
     }
 

@@ -2,7 +2,6 @@ package org.mfsha.lab.shortpause;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +32,10 @@ final class HostileClient {
     private static final int CHECK = 440;
     private static final int SETXATTR = 480;
     private static final int SUSTAINED_INODES = 700;
+
+    /** Every mount gets this notification when a chunkserver connects or disconnects (chunks.c). */
+    private static final int INVALIDATE_CHUNK_CACHE = 706;
+
     private static final int NEW_SESSION = 2;
     private static final int RECONNECT = 3;
     private static final int VERSION = new MooseVersion(4, 57, 5).toWire();
@@ -116,22 +119,9 @@ final class HostileClient {
             }
             channel.send(new Packet(SUSTAINED_INODES, inodes.array()));
             channel.send(new Packet(STATFS, new byte[] {0, 0, 0, 1}));
-            awaitReply(channel, STATFS + 1);
+            var _ = channel.expect(STATFS + 1, INVALIDATE_CHUNK_CACHE, Cluster.TIMEOUT);
             return ByteBuffer.wrap(reply).getInt(Integer.BYTES);
         }
-    }
-
-    /** Skips notifications, which every mount gets when a chunkserver connects or disconnects (chunks.c). */
-    private static void awaitReply(PacketChannel channel, int type) throws IOException {
-        long deadline = System.nanoTime() + Cluster.TIMEOUT.toNanos();
-        for (long left = Cluster.TIMEOUT.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-            if (channel.receive(Duration.ofNanos(left))
-                    .filter(packet -> packet.type() == type)
-                    .isPresent()) {
-                return;
-            }
-        }
-        throw new SocketTimeoutException("mfsmaster has not sent a packet of type " + type);
     }
 
     private static ByteBuffer registration(int code, int furtherBytes) {

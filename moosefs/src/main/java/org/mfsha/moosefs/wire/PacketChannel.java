@@ -145,7 +145,7 @@ public final class PacketChannel implements AutoCloseable {
     }
 
     /** Like {@link #expect(int, Duration)}, but also skips the packets of a further type. */
-    Packet expect(int expectedType, int skippedType, Duration timeout) throws IOException {
+    public Packet expect(int expectedType, int skippedType, Duration timeout) throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
             Duration remaining = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
