@@ -521,7 +521,10 @@ public final class RecoveryPolicy {
 
     /** Like {@link #bypassed}, for all sessions that have no connection through the proxy. */
     public void bypassedByUnknown() {
-        late.sessions().filter(session -> clients.countOf(session) == 0).toList().forEach(this::bypassed);
+        late.sessions()
+                .filter(session -> clients.countOf(session) == 0)
+                .toList()
+                .forEach(this::bypassed);
     }
 
     /**
@@ -544,11 +547,11 @@ public final class RecoveryPolicy {
 
     /**
      * Returns what the next leader must know about the mounts that are still absent. The list ends before the mount
-     * whose overtaken files would exceed {@link AbsentMounts#MAX_BYTES}.
+     * whose overtaken files would exceed {@link AbsentMounts#MAX_FILES}.
      */
     public AbsentMounts absentMounts(long now) {
         List<AbsentMounts.Mount> mounts = new ArrayList<>();
-        int room = AbsentMounts.MAX_BYTES / Long.BYTES;
+        int room = AbsentMounts.MAX_FILES;
         for (long session : late.overdue(now).toList()) {
             Set<Long> files = Stream.concat(appends.overtakenFilesOf(session), commands.undoneFilesOf(session))
                     .collect(Collectors.toSet());

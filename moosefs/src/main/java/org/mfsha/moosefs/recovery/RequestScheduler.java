@@ -58,8 +58,10 @@ final class RequestScheduler {
     /** Queues a request whose reply the proxy has discarded. It does not count towards {@link #delayedTotal}. */
     void requeue(Request request) {
         delayed.add(request);
-        request.slot().ifPresent(slot ->
-                contended.computeIfAbsent(slot, _ -> new LinkedHashSet<>()).add(request));
+        request.slot()
+                .ifPresent(slot -> contended
+                        .computeIfAbsent(slot, _ -> new LinkedHashSet<>())
+                        .add(request));
     }
 
     void remove(Request request) {

@@ -125,15 +125,14 @@ final class HostileClientsTest {
         assertThat(mounts.stream()
                         .mapToInt(mount -> mount.overtakenFiles().size())
                         .sum())
-                .isBetween(500_000, AbsentMounts.MAX_BYTES / Long.BYTES);
+                .isBetween(500_000, AbsentMounts.MAX_FILES);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void mountThatIsRecoveredDuringTheHandoverDoesNotProlongIt(boolean arrivesLater) {
         var scenario = new Scenario(
-                new InheritedState(
-                        List.of(), List.of(), Set.of(1L), (_, _) -> false, UnansweredChanges.NONE, Map.of()),
+                new InheritedState(List.of(), List.of(), Set.of(1L), (_, _) -> false, UnansweredChanges.NONE, Map.of()),
                 true,
                 Duration.ZERO);
         if (arrivesLater) {
@@ -147,7 +146,9 @@ final class HostileClientsTest {
         late.clientSends(ClientPackets.read(-1_000, 1)); // The proxy awaits the reply to such an id.
         scenario.advance(5_000);
 
-        assertThat(scenario.policy.needsLoan(1)).as("the session is not recovered").isFalse();
+        assertThat(scenario.policy.needsLoan(1))
+                .as("the session is not recovered")
+                .isFalse();
         assertThat(late.handedOver).isFalse();
         assertThat(scenario.policy.isHandedOver()).isTrue();
     }
@@ -155,8 +156,8 @@ final class HostileClientsTest {
     /** Any client can cause this state, by listing more open files than a standby tracks. */
     private static Scenario withAllFilesOpen(int sessions, OpenWrite... writes) {
         Set<Long> ids = LongStream.rangeClosed(1, sessions).boxed().collect(Collectors.toSet());
-        var inherited = new InheritedState(
-                List.of(writes), List.of(), ids, (_, _) -> true, UnansweredChanges.NONE, Map.of());
+        var inherited =
+                new InheritedState(List.of(writes), List.of(), ids, (_, _) -> true, UnansweredChanges.NONE, Map.of());
         return new Scenario(inherited, true, Duration.ZERO);
     }
 

@@ -86,8 +86,9 @@ public final class ProxyFuzzer {
             case 1 -> scenario.policy.appended(session, 1, scenario.now);
             case 2 -> scenario.policy.bypassed(session);
             default ->
-                assertThat(scenario.policy.absentMounts(scenario.now).encode())
-                        .hasSizeLessThanOrEqualTo(AbsentMounts.MAX_BYTES);
+                assertThat(scenario.policy.absentMounts(scenario.now).mounts())
+                        .flatMap(AbsentMounts.Mount::overtakenFiles)
+                        .hasSizeLessThanOrEqualTo(AbsentMounts.MAX_FILES);
         }
     }
 

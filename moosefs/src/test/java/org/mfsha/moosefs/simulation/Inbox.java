@@ -74,13 +74,11 @@ final class Inbox {
         consumer.callInAnyThread(Wire.UNLINK, name().root(), reply -> {
             simulation.count("removals");
             simulation.ledger.require(
-                    reply.filter(found -> Wire.status(found) == Wire.EIO)
-                                    .isEmpty(),
+                    reply.filter(found -> Wire.status(found) == Wire.EIO).isEmpty(),
                     Invariant.NO_ERROR,
                     0,
                     () -> consumer + " gets EIO for a removal without a reply record");
             later(consumer, this::consume);
         });
     }
-
 }

@@ -154,8 +154,8 @@ final class Leader {
     }
 
     /** Returns what a standby fetches. */
-    byte[] absentMounts() {
-        return policy.absentMounts(events.now()).encode();
+    AbsentMounts absentMounts() {
+        return policy.absentMounts(events.now());
     }
 
     private void poll() {

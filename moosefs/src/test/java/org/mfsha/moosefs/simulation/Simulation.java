@@ -57,7 +57,7 @@ final class Simulation {
     /** When the standby has last fetched the leader's {@link AbsentMounts}. */
     long fetchedAt;
 
-    private byte[] fetched = {};
+    private AbsentMounts fetched = AbsentMounts.NONE;
 
     /** One seed in eight changes names instead of writing to files. */
     private final boolean changesNames;
@@ -183,11 +183,7 @@ final class Simulation {
     }
 
     AbsentMounts fetchedAbsentMounts() {
-        try {
-            return AbsentMounts.decode(fetched);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return fetched;
     }
 
     private void addFiles(long takeoverAt) {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.cluster.status.ProblemId;
 
 /** Finds the types of which the messages between agents consist. */
 public final class MessageTypes {
@@ -42,7 +43,7 @@ public final class MessageTypes {
                                 .map(component -> nameOf(component.getGenericType()) + " " + component.getName())
                                 .toList());
                 components.forEach(component -> describe(component.getGenericType(), layout));
-            } else if (plain.isEnum()) {
+            } else if (plain.isEnum() && plain != ProblemId.class) { // A reader accepts unknown problem IDs.
                 layout.put(
                         "enum " + nameOf(plain),
                         Arrays.stream(plain.getEnumConstants())

@@ -69,7 +69,6 @@ public final class Client {
         }
     }
 
-
     private final Endpoint endpoint;
     private final ClientSession session;
     private final boolean readOnly;
@@ -190,7 +189,8 @@ public final class Client {
     public Stream<String> describeInFlight(long now) {
         return requests.values().stream()
                 .filter(request -> request.isInFlight())
-                .map(request -> "the reply to a request of session " + session() + " (type " + request.packet().type()
+                .map(request -> "the reply to a request of session " + session() + " (type "
+                        + request.packet().type()
                         + request.slot().map(slot -> ", inode " + slot.inode()).orElse("") + ", sent "
                         + Duration.ofNanos(now - request.forwardedAt()).toMillis() + " ms ago)");
     }

@@ -162,9 +162,7 @@ final class ChunkRepair {
             return false;
         }
         Diagnosis diagnosis = refused.computeIfAbsent(request, _ -> new Diagnosis());
-        if (!request.isFinal()
-                || diagnosis.step == Step.RULED_OUT
-                || now - firstQueryAt.orElse(now) >= TIMEOUT) {
+        if (!request.isFinal() || diagnosis.step == Step.RULED_OUT || now - firstQueryAt.orElse(now) >= TIMEOUT) {
             return false;
         }
         firstQueryAt = firstQueryAt.or(() -> Optional.of(now));
@@ -323,7 +321,8 @@ final class ChunkRepair {
     /** Records that the chunk has a valid copy. Requests that were refused earlier now wait only for its lock. */
     void granted(Slot slot) {
         emptyChunks.remove(slot);
-        refused.keySet().removeIf(request -> !request.isInFlight() && request.slot().equals(Optional.of(slot)));
+        refused.keySet()
+                .removeIf(request -> !request.isInFlight() && request.slot().equals(Optional.of(slot)));
     }
 
     /**

@@ -62,7 +62,8 @@ final class GrantedLocks {
     boolean usesOldLock(Request request) {
         return request.type() == Messages.WRITE_CHUNK_END
                 ? !isHeld(request.session(), Messages.endedChunk(request.packet()))
-                : request.continuesWrite() && !isHeld(request.session(), request.slot().orElseThrow());
+                : request.continuesWrite()
+                        && !isHeld(request.session(), request.slot().orElseThrow());
     }
 
     void forwarded(Request request, Slot slot) {

@@ -101,7 +101,8 @@ public final class Resends {
 
     /** Records that the connection resumes a session. Only such connections resend requests. */
     public void resumed(Client client, long now) {
-        if (!repliesDelivered || phase.sinceTakeover(now) >= PROMPT_RECONNECTION
+        if (!repliesDelivered
+                || phase.sinceTakeover(now) >= PROMPT_RECONNECTION
                 || absentBefore.contains(client.session())) {
             unrecorded.add(client);
         } else {

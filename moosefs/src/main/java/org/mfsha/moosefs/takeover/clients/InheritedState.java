@@ -286,5 +286,4 @@ public final class InheritedState {
     public List<RecentWrite> recentWrites() {
         return recentWrites;
     }
-
 }

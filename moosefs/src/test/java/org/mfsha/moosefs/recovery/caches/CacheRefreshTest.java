@@ -79,8 +79,8 @@ final class CacheRefreshTest {
         var recent = IntStream.range(0, chunks)
                 .mapToObj(index -> new RecentWrite(CHUNK + index, FILE, index))
                 .toList();
-        var inherited = new InheritedState(
-                List.of(), recent, Set.of(1L), (_, _) -> true, UnansweredChanges.NONE, Map.of());
+        var inherited =
+                new InheritedState(List.of(), recent, Set.of(1L), (_, _) -> true, UnansweredChanges.NONE, Map.of());
         scenario = new Scenario(inherited, true, Duration.ZERO);
         return scenario.new Mount(1);
     }

@@ -30,12 +30,7 @@ final class CachesTest {
         var recent = List.of(new RecentWrite(CHUNK, FILE, 0), new RecentWrite(71, 6, 0));
         var scenario = new Scenario(
                 new InheritedState(
-                        List.of(),
-                        recent,
-                        Set.of(1L),
-                        (_, inode) -> inode == FILE,
-                        UnansweredChanges.NONE,
-                        Map.of()),
+                        List.of(), recent, Set.of(1L), (_, inode) -> inode == FILE, UnansweredChanges.NONE, Map.of()),
                 true,
                 Duration.ZERO);
         Mount mount = scenario.new Mount(1);

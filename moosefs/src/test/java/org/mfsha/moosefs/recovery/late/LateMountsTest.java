@@ -22,7 +22,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.mfsha.moosefs.recovery.AbsentMounts;
 import org.mfsha.moosefs.recovery.RecoveryPolicy;
 import org.mfsha.moosefs.recovery.Scenario;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
@@ -246,8 +245,7 @@ final class LateMountsTest {
     @Test
     void nextLeaderInvalidatesAndFailsTheOvertakenWrite() throws IOException {
         appendDirectly();
-        scenario.restartWithAbsent(
-                AbsentMounts.decode(policy.absentMounts(scenario.now).encode()));
+        scenario.restartWithAbsent(policy.absentMounts(scenario.now));
         Mount late = returnLate(1);
         scenario.advance(3_000); // Its sleep has grown since the first takeover.
 

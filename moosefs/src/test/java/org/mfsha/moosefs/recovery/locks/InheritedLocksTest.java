@@ -275,8 +275,8 @@ final class InheritedLocksTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void keepsALockThatCannotBeFencedOrWhoseOwnerMayBeStalledUntilItsWriteIsAborted(boolean shared) {
-        var lossy = new Scenario(
-                inherited(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, shared)), false, Duration.ZERO);
+        var lossy =
+                new Scenario(inherited(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, shared)), false, Duration.ZERO);
         lossy.registration(shared ? FINISHED : Scenario.CHUNKSERVER_ABSENT);
         Mount connected = lossy.reconnect(1);
         if (shared) {

@@ -54,5 +54,4 @@ final class LockMemoryTest {
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isBetween(1L, (long) count * count);
         assertThat(locks.affects(5)).isTrue();
     }
-
 }

@@ -76,8 +76,7 @@ final class UnregisteredChunksTest {
         }
         mount.assertDelivered(chunkLocationReply(READ, 1, CHUNK, 1));
         scenario.advance(160);
-        assertThat(scenario.policy.demand(scenario.now).awaitsRegistration())
-                .isFalse();
+        assertThat(scenario.policy.demand(scenario.now).awaitsRegistration()).isFalse();
     }
 
     @Test
