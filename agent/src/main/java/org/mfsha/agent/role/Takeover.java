@@ -30,6 +30,9 @@ import org.mfsha.agent.serving.AbsentMountsTransfer;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.Adoption;
 import org.mfsha.agent.serving.ChunkOperationResolver;
+import org.mfsha.agent.serving.GateOpening;
+import org.mfsha.agent.serving.GateOpening.Irrevocable;
+import org.mfsha.agent.serving.GateOpening.NeverServed;
 import org.mfsha.agent.serving.PhaseTimer;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.StandbyPromotion;
@@ -71,17 +74,17 @@ public final class Takeover {
     private final TakeoverBackoff backoff = new TakeoverBackoff();
 
     /**
-     * A takeover that has passed its point of no return: mfsmaster may have served clients, so the epoch must be kept.
+     * A takeover whose gate is still closed, so that it can be undone.
      *
      * @param recovery prepared, but not started
      * @param reservations those of the previous master, which are not restored yet
      */
-    private record Irrevocable(
+    private record Prepared(
             TakeoverRequest request,
             Optional<Adoption.Result> adoption,
             Config settings,
             Standby standby,
-            StandbyPromotion.Result promoted,
+            GateOpening gate,
             ChunkResolution chunks,
             Recovery recovery,
             Future<AppendReservations> reservations) {}
@@ -136,22 +139,40 @@ public final class Takeover {
         standbyController.abandonFetch();
         LOG.log(Level.INFO, "elected leader for epoch {0}; starting the takeover", String.valueOf(epoch));
         lease.begin(epoch, request.leaseUntilNanos());
-        thread.runWithin(TAKEOVER_TIMEOUT, request.phases()::progressAtNanos, "serve in epoch " + epoch, () -> {
-            Irrevocable takeover;
-            try {
-                takeover = prepare(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
-            } catch (IOException e) {
-                cluster.events().post(new Event.MasterFailed(epoch, Failures.message(e)));
-                return;
-            }
-            serve(takeover);
-            cluster.events().post(new Event.MasterListening(epoch));
-        });
+        thread.runWithin(
+                TAKEOVER_TIMEOUT,
+                request.phases()::progressAtNanos,
+                "serve in epoch " + epoch,
+                () -> cluster.events().post(run(request)));
         thread.run("update the replica after the takeover", standbyController::reconcile);
     }
 
-    /** Runs the steps that can be undone. An {@link IOException} guarantees that no client was served. */
-    private Irrevocable prepare(TakeoverRequest request) throws IOException, InterruptedException {
+    /**
+     * Performs the takeover, and returns its result for the core. {@link Event.MasterFailed} states that no client was
+     * served, so this method must not declare an {@link IOException}. An unchecked exception terminates the agent,
+     * which finds the data at its next start.
+     */
+    private Event run(TakeoverRequest request) throws InterruptedException {
+        Prepared takeover;
+        try {
+            takeover = prepare(request.withEvidenceOfShutdown(cluster.health()::finalPositionOf));
+        } catch (IOException e) {
+            return new Event.MasterFailed(request.epoch(), Failures.message(e));
+        }
+        return switch (openGate(takeover)) {
+            case Irrevocable promoted -> {
+                serve(takeover, promoted);
+                yield new Event.MasterListening(request.epoch());
+            }
+            case NeverServed(IOException cause) -> {
+                undo(takeover.standby(), request, cause);
+                yield new Event.MasterFailed(request.epoch(), Failures.message(cause));
+            }
+        };
+    }
+
+    /** Runs the steps that precede the opening of the gate, and undoes them if one fails. */
+    private Prepared prepare(TakeoverRequest request) throws IOException, InterruptedException {
         requireEligible(request.epoch());
 
         standbyController.leaveStandbyRole();
@@ -165,19 +186,19 @@ public final class Takeover {
         Standby standby = hot.orElseThrow(() -> new IOException("this node no longer has a hot standby"));
 
         try {
-            return promote(standby, request, adoption);
+            return preparePromotion(standby, request, adoption);
         } catch (IOException | RuntimeException e) {
-            // After an unexpected failure with the gate open, clients may have been served, so the epoch must be kept.
-            // The agent exits, and finds the data at its next start.
-            if (standby.wasGateOpened() && e instanceof RuntimeException unexpected) {
-                throw unexpected;
-            }
-            LOG.log(Level.ERROR, "takeover failed", e);
-            String reason = Failures.message(e);
-            standbyController.undoTakeover(standby, request.lineage(), reason);
-            thread.runAfter(backoff.recordFailure(reason), cluster.events()::selfChanged);
-            throw new IOException(reason, e);
+            undo(standby, request, e);
+            throw new IOException(Failures.message(e), e);
         }
+    }
+
+    /** Removes the epoch of a takeover that has served no client. */
+    private void undo(Standby standby, TakeoverRequest request, Exception failure) {
+        LOG.log(Level.ERROR, "takeover failed", failure);
+        String reason = Failures.message(failure);
+        standbyController.undoTakeover(standby, request.lineage(), reason);
+        thread.runAfter(backoff.recordFailure(reason), cluster.events()::selfChanged);
     }
 
     /** The replica remains usable if this fails. */
@@ -237,8 +258,8 @@ public final class Takeover {
         }
     }
 
-    /** Returns when mfsmaster is listening, and the virtual IP has been announced. */
-    private Irrevocable promote(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
+    /** Returns when only the gate remains to be opened. The client port then stays reserved. */
+    private Prepared preparePromotion(Standby standby, TakeoverRequest request, Optional<Adoption.Result> adoption)
             throws IOException, InterruptedException {
         Config settings = config.get(); // A concurrent reload takes effect after the takeover.
         GuardedMaster master = standby.master();
@@ -254,7 +275,7 @@ public final class Takeover {
         Recovery recovery = Recovery.prepare(virtualIp, peers, cluster, master.interposer(), settings);
         boolean proxied = recovery.isProxying();
         phases.endPhase("prepare-proxy");
-        boolean listening = false;
+        boolean prepared = false;
         try {
             reserveClientPort();
             configure(standby, request, adoption, settings);
@@ -266,32 +287,47 @@ public final class Takeover {
             ChunkResolution chunks = ChunkOperationResolver.run(
                     check, cluster.chunkservers(), standby, launcher, () -> lease.isHeld(epoch), phases);
 
-            // This persists the epoch, adds the virtual IP, appends the takeover entries, and opens the gate.
+            // This persists the epoch, adds the virtual IP, and appends the takeover entries.
             Duration startTimeout = Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS));
             Path leaderLog = host.store().leaderLog(epoch);
-            StandbyPromotion.Result promoted = new StandbyPromotion(virtualIp, startTimeout, lost)
-                    .run(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, proxied, phases);
-            listening = true;
-            return new Irrevocable(request, adoption, settings, standby, promoted, chunks, recovery, fetched);
+            GateOpening gate = new StandbyPromotion(virtualIp, startTimeout, lost)
+                    .prepare(standby, request.lineage(), lease.takeoverLease(epoch), leaderLog, proxied, phases);
+            prepared = true;
+            return new Prepared(request, adoption, settings, standby, gate, chunks, recovery, fetched);
         } finally {
-            virtualIp.releaseClientPort();
-            if (!listening) {
-                lease.forgetProcess();
-                lease.kill(master);
-                recovery.close();
+            if (!prepared) {
+                virtualIp.releaseClientPort();
+                abandon(master, recovery);
             }
         }
     }
 
-    /**
-     * Admits the clients, and starts the leader's tasks. Nothing can be undone here, so this method must not declare
-     * an {@link IOException}. An unchecked exception terminates the agent, which finds the data at its next start.
-     */
-    private void serve(Irrevocable takeover) {
+    /** Passes the point of no return. Kills mfsmaster unless the result is {@link Irrevocable}. */
+    private GateOpening.Outcome openGate(Prepared takeover) throws InterruptedException {
+        boolean serving = false;
+        try {
+            GateOpening.Outcome outcome = takeover.gate().open();
+            serving = outcome instanceof Irrevocable;
+            return outcome;
+        } finally {
+            host.virtualIp().releaseClientPort();
+            if (!serving) {
+                abandon(takeover.standby().master(), takeover.recovery());
+            }
+        }
+    }
+
+    private void abandon(GuardedMaster master, Recovery recovery) {
+        lease.forgetProcess();
+        lease.kill(master);
+        recovery.close();
+    }
+
+    /** Admits the clients, and starts the leader's tasks. Nothing can be undone here. */
+    private void serve(Prepared takeover, Irrevocable promoted) {
         TakeoverRequest request = takeover.request();
         Optional<Adoption.Result> adoption = takeover.adoption();
         Standby standby = takeover.standby();
-        StandbyPromotion.Result promoted = takeover.promoted();
         ChunkResolution chunks = takeover.chunks();
         Recovery recovery = takeover.recovery();
         GuardedMaster master = standby.master();

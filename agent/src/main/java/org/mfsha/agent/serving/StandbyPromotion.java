@@ -1,9 +1,6 @@
 package org.mfsha.agent.serving;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,21 +12,15 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
-import org.mfsha.moosefs.files.ChangelogFollower;
 import org.mfsha.moosefs.takeover.TakeoverEntries;
-import org.mfsha.moosefs.takeover.clients.InheritedState;
-import org.mfsha.moosefs.takeover.clients.PreviousMounts;
 import org.mfsha.moosefs.takeover.ids.LostTail;
-import org.mfsha.moosefs.wire.MasterProbe;
 
 /**
- * Promotes a standby to the serving master. This is the final part of a takeover: it starts after a quorum has accepted
- * the new epoch, and ends when mfsmaster is listening.
+ * Performs the steps of a promotion that can be undone. They start after a quorum has accepted the new epoch, and end
+ * before the gate is opened; see {@link GateOpening}.
  */
 public final class StandbyPromotion {
-    private static final Logger LOG = System.getLogger(StandbyPromotion.class.getName());
     private static final long MILLIS_PER_SECOND = 1_000;
-    private static final Duration LISTEN_POLL_INTERVAL = Duration.ofMillis(10);
 
     private final VirtualIp virtualIp;
     private final Duration startTimeout;
@@ -49,17 +40,6 @@ public final class StandbyPromotion {
         this.lost = lost;
     }
 
-    /**
-     * The result of a successful takeover.
-     *
-     * @param leaderLog the first segment of the leader log, still empty
-     * @param inherited the activity of the previous master's clients
-     * @param idsAreSafe see {@link TakeoverEntries.Plan#idsAreSafe}
-     * @param mounts the sessions of the previous master
-     */
-    public record Result(
-            ChangelogFile leaderLog, InheritedState inherited, boolean idsAreSafe, PreviousMounts mounts) {}
-
     /** The leader's lease, which continues to be renewed during the takeover. */
     public interface Lease {
         /** Returns the current lease expiry on {@code CLOCK_BOOTTIME}. */
@@ -77,17 +57,17 @@ public final class StandbyPromotion {
     }
 
     /**
-     * Promotes the standby. Returns when its mfsmaster is listening and the virtual IP has been announced.
+     * Persists the epoch, adds the virtual IP, and appends the takeover entries. The gate stays closed.
      *
      * @param lineage the lineage, whose last epoch is the one to serve in
      * @param lease supplies the current lease expiry, and is notified when the guard has received it
      * @param leaderLogFile the file in which to start the leader log
      * @param proxied whether the recovery proxy receives the clients' connections
      * @param phases records the duration of each step
-     * @return the state that is needed to start serving
-     * @throws IOException if a step failed and no client was served; the caller must undo the epoch
+     * @return the remaining step, which the caller must run
+     * @throws IOException if a step failed. No client was served, and the caller must undo the epoch
      */
-    public Result run(
+    public GateOpening prepare(
             Standby standby, Lineage lineage, Lease lease, Path leaderLogFile, boolean proxied, PhaseTimer phases)
             throws IOException, InterruptedException {
         EpochRecord epoch = lineage.last().orElseThrow();
@@ -139,118 +119,6 @@ public final class StandbyPromotion {
         ChangelogFile leaderLog = ChangelogFile.open(leaderLogFile, standby.nextVersion());
         phases.endPhase("append-takeover-entries");
 
-        boolean listening = false;
-        try {
-            standby.openGate();
-            awaitListeningOrServed(standby, lease, phases);
-            clear(marker);
-            listening = true;
-        } finally {
-            if (!listening) {
-                leaderLog.close();
-            }
-        }
-        return announce(leaderLog, plan, proxied, phases);
-    }
-
-    /** Runs when clients may have been served, so it must not declare an {@link IOException}. */
-    private Result announce(ChangelogFile leaderLog, TakeoverEntries.Plan plan, boolean proxied, PhaseTimer phases)
-            throws InterruptedException {
-        phases.endPhase("open-gate-to-listening");
-
-        unblockClients();
-        if (!proxied) {
-            // Nothing else keeps an early request for a locked chunk from crashing mfsmaster.
-            Thread.sleep(MasterProbe.initialize(virtualIp.clientEndpoint()));
-        }
-        virtualIp.announce();
-        phases.endPhase("announce");
-        return new Result(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
-    }
-
-    /**
-     * Must succeed before other nodes get the takeover entries. An {@link IOException} would signal that no client was
-     * served.
-     */
-    private static void clear(TakeoverMarker marker) {
-        try {
-            marker.clear();
-        } catch (IOException e) {
-            throw new UncheckedIOException("could not record the end of the takeover", e);
-        }
-    }
-
-    /**
-     * Unblocks the clients that were blocked during an adoption. A failure is only logged, because the epoch must no
-     * longer be undone.
-     */
-    private void unblockClients() {
-        try {
-            virtualIp.unblockClients();
-        } catch (IOException e) {
-            LOG.log(Level.ERROR, "could not remove the firewall rule that blocks clients; it expires automatically", e);
-        }
-    }
-
-    /**
-     * Waits until mfsmaster is listening. Also succeeds if mfsmaster has written changelog entries: it may have
-     * acknowledged them to clients, even if it died before it was seen listening.
-     */
-    private void awaitListeningOrServed(Standby standby, Lease lease, PhaseTimer phases)
-            throws IOException, InterruptedException {
-        try {
-            awaitListening(standby, lease, phases);
-        } catch (IOException e) {
-            if (!hasWrittenEntries(standby, e)) {
-                throw e;
-            }
-            LOG.log(
-                    Level.WARNING,
-                    "mfsmaster was not seen listening, but it has written changelog entries "
-                            + "and may have served clients; continuing the takeover: {0}",
-                    e.getMessage());
-        }
-    }
-
-    private static boolean hasWrittenEntries(Standby standby, IOException failure) {
-        try (var reader = ChangelogFollower.from(standby.replica().directory(), standby.nextVersion())) {
-            return !reader.next().isEmpty();
-        } catch (IOException unreadable) {
-            failure.addSuppressed(unreadable);
-            return false;
-        }
-    }
-
-    /**
-     * Polls the client port, which is the last one that mfsmaster opens (init.h, 3.0.117 to 4.59.2).
-     * mfsmaster's startup log line only shortens the wait. An mfsmaster that uses the CPU is still replaying, which any
-     * other candidate would have to do as well.
-     */
-    private void awaitListening(Standby standby, Lease lease, PhaseTimer phases)
-            throws IOException, InterruptedException {
-        var detector = new HangDetector(() -> startTimeout, 0, BootClock.nanos());
-        while (!standby.master().awaitInitialized(LISTEN_POLL_INTERVAL) && !isListening(standby)) {
-            long now = BootClock.nanos();
-            detector.recordCpuTime(standby.master().cpuTime(), now);
-            if (lease.expiryNanos() <= now && !standby.master().stopped().isDone()) {
-                detector.recordReply(now); // mfsmaster is suspended until the lease is renewed or the leadership ends.
-            } else if (detector.isHung(now)) {
-                throw new IOException("mfsmaster did not start listening within "
-                        + detector.timeSinceReply(now).toMillis() + " ms, and appears to hang");
-            }
-            phases.recordProgress();
-        }
-    }
-
-    /**
-     * Returns whether mfsmaster is listening. Fails with an unchecked exception, because an {@link IOException} would
-     * signal that no client was served, which is unknown in that case.
-     */
-    private boolean isListening(Standby standby) {
-        try {
-            return virtualIp.isListening(standby.pid());
-        } catch (IOException e) {
-            throw new UncheckedIOException("could not determine whether mfsmaster is listening", e);
-        }
+        return new GateOpening(standby, virtualIp, lease, startTimeout, leaderLog, plan, proxied, phases);
     }
 }

@@ -2,8 +2,8 @@
  * Promotes a hot standby to the serving master, and runs the leader's tasks while it serves.
  *
  * <p>{@link org.mfsha.agent.serving.StandbyPromotion} implements the final steps of the protocol, in this order:
- * persist the epoch, add the virtual IP, append the takeover entries, open the gate, wait until mfsmaster is listening,
- * and announce the virtual IP.
+ * persist the epoch, add the virtual IP, and append the takeover entries. {@link org.mfsha.agent.serving.GateOpening}
+ * then opens the gate, waits until mfsmaster is listening, and announces the virtual IP.
  *
  * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
  * that mfsmaster responds, broadcasts the list of connections that the next leader will need

@@ -7,10 +7,13 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
@@ -24,7 +27,10 @@ import org.mfsha.agent.Main;
 import org.mfsha.agent.cluster.rpc.ControlClient;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.role.Takeover;
 import org.mfsha.agent.runtime.DaemonProcess;
+import org.mfsha.agent.serving.GateOpening;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.DurableFile;
@@ -162,6 +168,26 @@ final class ArchitectureTest {
                         "..agent.master..",
                         "..agent.storage")
                 .check(ALL);
+    }
+
+    /** An {@link IOException} makes a takeover undo its epoch, which could discard changes once the gate is open. */
+    @Test
+    void codeThatOpensTheGateDeclaresNoIoException() {
+        assertThat(accesses(access -> isTo(access, Standby.class, "openGate"))
+                        .map(access -> access.getOriginOwner().getSimpleName()))
+                .containsOnly("GateOpening");
+        assertThat(accesses(access -> isTo(access, GateOpening.class, "open"))
+                        .map(access -> access.getOrigin().getFullName()))
+                .singleElement()
+                .asString()
+                .contains("Takeover.openGate(");
+
+        Stream<JavaMethod> inTakeover = ALL.get(Takeover.class).getMethods().stream()
+                .filter(method -> method.getName().matches("run|openGate|serve"));
+        assertThat(Stream.concat(ALL.get(GateOpening.class).getMethods().stream(), inTakeover)
+                        .flatMap(method -> method.getExceptionTypes().stream())
+                        .map(JavaClass::getSimpleName))
+                .containsOnly("InterruptedException");
     }
 
     /** An operator could set and apply a key that no code reads, without any effect. */
@@ -317,7 +343,7 @@ final class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
                 // Waits for mfsmaster's first timer, which has no visible effect, if mfsmaster cannot be reached.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.StandbyPromotion")
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.GateOpening")
                 .and()
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -337,8 +338,12 @@ final class CandidateFixture implements AutoCloseable {
                 }
 
                 @Override
-                public void release() throws IOException {
-                    calls.run("open gate");
+                public void release() {
+                    try {
+                        calls.run("open gate");
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
                     if (masterStarts) {
                         guard.log("daemon initialized properly");
                     }

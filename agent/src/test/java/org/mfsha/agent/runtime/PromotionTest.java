@@ -274,13 +274,13 @@ final class PromotionTest {
     }
 
     @Test
-    void rollsBackIfGateCannotBeOpened() throws Exception {
+    void keepsEpochAndKillsMasterAfterUnexpectedFailureWhileGateOpens() throws Exception {
         start();
         node.calls.failNext("open gate");
 
         startServing();
 
-        assertRolledBack("could not open gate");
+        assertKilledInNewEpoch();
     }
 
     @Test
@@ -344,11 +344,7 @@ final class PromotionTest {
 
         startServing();
 
-        node.calls.await("guard kill");
-        node.assertNoEvent(); // MasterFailed would declare that no client was served.
-        awaitRebuiltStandby();
-        assertThat(node.position().epoch()).isEqualTo(2);
-        assertThat(node.position().version()).isGreaterThan(END);
+        assertKilledInNewEpoch();
     }
 
     @Test
@@ -494,6 +490,14 @@ final class PromotionTest {
         assertThat(node.cluster.history().of(2)).isEmpty();
         assertThat(node.replica.report().blockers()).asString().contains("its last takeover failed");
         node.assertNoEvent();
+    }
+
+    private void assertKilledInNewEpoch() throws Exception {
+        node.calls.await("guard kill");
+        node.assertNoEvent(); // MasterFailed would declare that no client was served.
+        awaitRebuiltStandby();
+        assertThat(node.position().epoch()).isEqualTo(2);
+        assertThat(node.position().version()).isGreaterThan(END);
     }
 
     private void awaitRebuiltStandby() throws Exception {

@@ -98,9 +98,8 @@ final class AdoptionIT {
             assertThat(hasVirtualIp()).isTrue();
 
             SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
-            open(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.NONE)
-                    .run(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())
-                    .leaderLog());
+            open(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.NONE)
+                    .prepare(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())));
             virtualIp.stopAnnouncing();
 
             unmanaged.awaitExit(TIMEOUT);

@@ -38,6 +38,7 @@ import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.InterfaceAddresses;
+import org.mfsha.linux.net.Listeners;
 import org.mfsha.moosefs.config.MasterPorts;
 import org.mfsha.moosefs.files.ReplicaDir;
 import org.mfsha.moosefs.takeover.ids.LostTail;
@@ -81,11 +82,11 @@ final class StandbyPromotionIT {
     void promotedStandbyServesAllEntriesAtVirtualIp() throws Exception {
         host.run(() -> {
             Standby standby = loadStandby(CREATE);
-            assertThat(standby.wasGateOpened()).isFalse();
+            assertThat(Listeners.tcpPortsOf(standby.pid())).isEmpty();
 
             takeOver(standby, openVirtualIp(), lease(20_000));
 
-            assertThat(standby.wasGateOpened()).isTrue();
+            assertThat(Listeners.tcpPortsOf(standby.pid())).contains(clients().getPort());
             try (MasterProbe probe = MasterProbe.connect(clients(), TIMEOUT)) {
                 assertThat(probe.info().metaVersion()).isGreaterThanOrEqualTo(standby.nextVersion());
             }
@@ -111,15 +112,14 @@ final class StandbyPromotionIT {
             var timer = new PhaseTimer();
             VirtualIp virtualIp = openVirtualIp();
 
-            opened.add(new StandbyPromotion(virtualIp, Duration.ofMillis(300), LostTail.UNBOUNDED)
-                    .run(
+            opened.add(Promotions.complete(new StandbyPromotion(virtualIp, Duration.ofMillis(300), LostTail.UNBOUNDED)
+                    .prepare(
                             loadStandby(),
                             AFTER,
                             new FixedLease(lease(60_000)),
                             host.store().leaderLog(8),
                             false,
-                            timer)
-                    .leaderLog());
+                            timer)));
             virtualIp.stopAnnouncing();
 
             assertThat(timer.phases())
@@ -247,8 +247,9 @@ final class StandbyPromotionIT {
                 }
             };
 
-            assertThatThrownBy(() -> new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
-                            .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
+            assertThatThrownBy(() -> Promotions.complete(new StandbyPromotion(
+                                    openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
+                            .prepare(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer())))
                     .hasMessageContaining("mfsmaster did not start listening");
             assertThat(openFiles()).noneMatch(file -> file.endsWith("leader-log/epoch-000008.mfs"));
         });
@@ -279,9 +280,8 @@ final class StandbyPromotionIT {
                 }
             };
 
-            new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.NONE)
-                    .run(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer())
-                    .leaderLog()
+            Promotions.complete(new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.NONE)
+                            .prepare(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
                     .close();
 
             assertThat(standby.lineage()).isEqualTo(AFTER);
@@ -389,15 +389,14 @@ final class StandbyPromotionIT {
             throws IOException, InterruptedException {
         var timer = new PhaseTimer();
         SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
-        opened.add(new StandbyPromotion(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
-                .run(
+        opened.add(Promotions.complete(new StandbyPromotion(virtualIp, startTimeout, LostTail.UNACKNOWLEDGED)
+                .prepare(
                         standby,
                         lineage,
                         new FixedLease(leaseUntilNanos),
                         host.store().leaderLog(lineage.epoch()),
                         false,
-                        timer)
-                .leaderLog());
+                        timer)));
         // Repeated announcements would be sent from a thread outside the namespace.
         virtualIp.stopAnnouncing();
         return timer;

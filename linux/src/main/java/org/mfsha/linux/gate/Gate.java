@@ -28,8 +28,8 @@ public interface Gate extends AutoCloseable {
     /** Starts to pass the new entries now, instead of with the next batch. Thread-safe. */
     void flush();
 
-    /** Starts to pass the remaining entries, after which {@link #finished} completes. Thread-safe. */
-    void release() throws IOException;
+    /** Starts to pass the remaining entries, after which {@link #finished} completes or fails. Thread-safe. */
+    void release();
 
     /**
      * Returns a future that completes when the gate has passed all entries after a release, and has closed its end of

@@ -72,7 +72,6 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     private final Map<Long, Filtered> unwritten = new HashMap<>();
 
     private final LogPosition position;
-    private volatile boolean gateOpened;
     private volatile boolean superseded;
 
     private Standby(
@@ -579,14 +578,8 @@ public final class Standby implements ReplicaLog, AutoCloseable {
     }
 
     /** Opens the gate, so that mfsmaster reaches the end of the changelog and starts listening. */
-    public void openGate() throws IOException {
-        gateOpened = true;
+    public void openGate() {
         gate.release();
-    }
-
-    /** Returns whether {@link #openGate} has been called, after which mfsmaster may have served clients. */
-    public boolean wasGateOpened() {
-        return gateOpened;
     }
 
     /** Kills mfsmaster. The changelog remains readable. */

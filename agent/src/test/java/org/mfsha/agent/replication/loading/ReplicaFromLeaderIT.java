@@ -33,6 +33,7 @@ import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.LogFetchHandler;
 import org.mfsha.agent.replication.stream.TailFetch;
 import org.mfsha.agent.serving.PhaseTimer;
+import org.mfsha.agent.serving.Promotions;
 import org.mfsha.agent.serving.StandbyPromotion;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.storage.ColdStartMarker;
@@ -84,9 +85,8 @@ final class ReplicaFromLeaderIT {
             opened.add(standby);
             var virtualIp = VirtualIp.open(List.of(host.virtualIp()), MasterPorts.DEFAULT, new KnownConnections());
             opened.add(virtualIp);
-            opened.add(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
-                    .run(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())
-                    .leaderLog());
+            opened.add(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
+                    .prepare(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())));
             virtualIp.stopAnnouncing();
         });
     }
