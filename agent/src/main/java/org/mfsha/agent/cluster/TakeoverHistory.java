@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.LostChangeList.Change;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -38,6 +39,12 @@ public final class TakeoverHistory {
      * stores all of them.
      */
     private static final int MAX_LISTED = 100;
+
+    /**
+     * How long lost entries are reported. MooseFS deletes chunks that belong to no file after seven days
+     * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
+     */
+    private static final long LOSS_REPORT_MILLIS = Duration.ofDays(7).toMillis();
 
     private final RecordFile<TakeoverRecord> file;
     private final LostChangeStore losses;
@@ -235,8 +242,32 @@ public final class TakeoverHistory {
         return version;
     }
 
+    /** Returns the losses that the takeovers of the last seven days have or may have caused. Does not block. */
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        Optional<TakeoverRecord> recent = last().filter(takeover ->
+                System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS);
+        recent.flatMap(TakeoverRecord::appends)
+                .flatMap(AppendOutcome::fileWarning)
+                .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem(
+                        Problem.CLUSTER,
+                        "after the latest takeover, " + warning,
+                        "end any mfsmount that is still cut off with `kill -9`, and check these files")));
+        // If the leader had all acknowledged entries, the lost ones concern no client.
+        recent.filter(takeover -> takeover.lostCount() > 0 && !takeover.hasAllAcked())
+                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
+                        Problem.CLUSTER,
+                        takeover.lostCount()
+                                + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
+                                + " lost in the takeover of epoch "
+                                + takeover.epoch(),
+                        "run `mfsha history --lost " + takeover.epoch() + "` for details")));
+        problems.addAll(recentlyReverted());
+        return problems;
+    }
+
     /** Returns a problem for each leader whose mfsmaster may have reverted writes in the last seven days. */
-    public synchronized List<Problem> recentlyReverted() {
+    synchronized List<Problem> recentlyReverted() {
         Instant since = Instant.now().minus(Duration.ofDays(7));
         return byEpoch.values().stream()
                 .flatMap(takeover -> takeover

@@ -197,12 +197,12 @@ public final class Agent implements AutoCloseable {
                 failed::countDown);
 
         this.heartbeats = new HeartbeatSender(cluster, node, pauses, dispatcher.voters());
-        this.status = new StatusCollector(cluster, node, pauses, cluster.problems()::list);
+        this.status = new StatusCollector(cluster, node, pauses);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
         this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
         members.setListener(this::membersChanged);
-        registerProblemSources(cluster.problems());
+        registerProblemSources(cluster.problems(), pauses);
     }
 
     /**
@@ -282,7 +282,7 @@ public final class Agent implements AutoCloseable {
                 "lost-host-reset",
                 Workers.Priority.INHERITED,
                 () -> new LostHostReset(config.master().ports().chunkservers()).run(cluster, connections));
-        readiness.share(cluster.problems()::list);
+        readiness.share();
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();
         Workers.repeat(timer, TRIM_MILLIS, () -> Workers.runOptional(trimmer::collectIfNeeded));
@@ -335,7 +335,10 @@ public final class Agent implements AutoCloseable {
         web.reconfigure(changed);
     }
 
-    private void registerProblemSources(ProblemRegistry registry) {
+    private void registerProblemSources(ProblemRegistry registry, PauseTracker pauses) {
+        registry.registerSingle(() -> pauses.problem(cluster.health().reports()));
+        registry.register(() -> ProblemCollector.mismatchedPeers(cluster.peers().mismatchedPeers()));
+        registry.register(cluster.history()::problems);
         registry.register(new ConfigFileChecks(cluster.members()::config, Path.of("/")));
         registry.register(() -> ProblemCollector.rejectedPeers(
                 cluster.network().health().rejectedPeers(), cluster.members().cluster()));

@@ -18,6 +18,7 @@ import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
+import org.mfsha.agent.admin.readiness.ConfigDegradations;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.requirements.TakeoverCheck;
@@ -152,6 +153,8 @@ final class Candidate implements LocalNode {
     private void registerProblemSources(ProblemRegistry registry) {
         registry.register(configSync::problems, verifyService::problems, archiveService::problems, hooks::problems);
         registry.register(this::rejectedPeers);
+        registry.registerImmediate(new ConfigDegradations(
+                config.cluster().self().name(), configSync, cluster.health(), cluster.view(), cluster.history()));
         registry.registerSingle(virtualIpMonitor::problem);
         registry.registerSingle(unmanagedMaster::problem);
         registry.registerSingle(outdatedFiles::problem);

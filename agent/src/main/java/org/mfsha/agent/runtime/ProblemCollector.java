@@ -1,7 +1,7 @@
 package org.mfsha.agent.runtime;
 
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -9,47 +9,39 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.cluster.crypto.DropReason;
-import org.mfsha.agent.cluster.status.AppendOutcome;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.cluster.transport.RejectedPeer;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.Eligibility.Reason;
+import org.mfsha.core.replica.SynchronousStandbys;
 
 /** Derives problems from the state of the whole cluster, which no single component reports. */
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
-    /**
-     * How long lost entries are reported. MooseFS deletes chunks that belong to no file after seven days
-     * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
-     */
-    private static final long LOSS_REPORT_MILLIS = Duration.ofDays(7).toMillis();
+    private static final Problem NOT_SYNCHRONOUS = ProblemId.NOT_SYNCHRONOUS.problem(
+            Problem.CLUSTER,
+            "synchronous replication is inactive because no standby is in sync: if the "
+                    + "leader's host fails now, the most recent acknowledged changes will be lost",
+            "start or repair a standby, or wait until it has caught up. It needs the leader's AGENT_PORT for TCP");
+    private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
+            Problem.CLUSTER,
+            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",
+            "start a standby, or set SYNCHRONOUS = on and run `mfsha reload` on the leader");
 
     private ProblemCollector() {}
 
-    /**
-     * Returns the current problems.
-     *
-     * @param mismatchedPeers the nodes whose settings hash differs from this node's
-     */
-    static List<Problem> list(
-            List<NodeStatus> nodes, List<String> mismatchedPeers, Optional<TakeoverRecord> lastTakeover) {
+    /** Returns the problems that follow from the states of the nodes. */
+    static List<Problem> ofNodes(List<NodeStatus> nodes) {
         List<Problem> problems = new ArrayList<>();
-        for (String peer : mismatchedPeers) {
-            problems.add(ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
-                    peer,
-                    peer + " and this node ignore each other in elections because their "
-                            + "CANDIDATES, WITNESSES or LEASE_MILLIS differ",
-                    "make the settings identical and restart that node's agent"));
-        }
         Optional<String> leader = StatusCollector.leader(nodes);
         boolean isAlone = nodes.stream().filter(NodeStatus::reachable).count() == 1;
         for (NodeStatus node : nodes) {
@@ -63,27 +55,25 @@ final class ProblemCollector {
             problems.removeIf(problem -> problem.id() == ProblemId.STANDBY_NOT_READY);
         }
         VersionsCheck.of(leader, nodes, Map.of()).nextStep().ifPresent(problems::add);
-        lastTakeover
-                .filter(takeover ->
-                        System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .flatMap(TakeoverRecord::appends)
-                .flatMap(AppendOutcome::fileWarning)
-                .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem(
-                        Problem.CLUSTER,
-                        "after the latest takeover, " + warning,
-                        "end any mfsmount that is still cut off with `kill -9`, and check these files")));
-        lastTakeover
-                .filter(takeover -> takeover.lostCount() > 0
-                        && !takeover.hasAllAcked() // Otherwise none of them was acknowledged to clients.
-                        && System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS)
-                .ifPresent(takeover -> problems.add(ProblemId.CHANGES_LOST.problem(
-                        Problem.CLUSTER,
-                        takeover.lostCount()
-                                + (takeover.lostCount() == 1 ? " changelog entry was" : " changelog entries were")
-                                + " lost in the takeover of epoch "
-                                + takeover.epoch(),
-                        "run `mfsha history --lost " + takeover.epoch() + "` for details")));
         return List.copyOf(problems);
+    }
+
+    /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
+    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others) {
+        boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);
+        return mode == SynchronousStandbys.Mode.STRICT && holdsReplies ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS;
+    }
+
+    /** Returns a problem for each of the peers, whose settings hash differs from this node's. */
+    static List<Problem> mismatchedPeers(Collection<NodeId> peers) {
+        return peers.stream()
+                .map(NodeId::name)
+                .map(peer -> ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
+                        peer,
+                        peer + " and this node ignore each other in elections because their "
+                                + "CANDIDATES, WITNESSES or LEASE_MILLIS differ",
+                        "make the settings identical and restart that node's agent"))
+                .toList();
     }
 
     /** Returns a problem for each peer whose messages were rejected in the last minute. */

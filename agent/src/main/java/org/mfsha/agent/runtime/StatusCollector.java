@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
@@ -24,6 +23,7 @@ import org.mfsha.agent.cluster.status.NodeStatus;
 import org.mfsha.agent.cluster.status.PauseStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.cluster.status.RiskRule;
@@ -45,17 +45,13 @@ import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterRelease;
 import org.mfsha.moosefs.wire.MooseVersion;
 
-/** Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe. */
+/**
+ * Builds the cluster status as seen from this node, for the CLI and the HTTP server. Thread-safe.
+ *
+ * <p>Detected problems have two sources: this node's {@link ProblemRegistry}, and the reports of its peers. The status
+ * adds only the conclusions that need the state of all nodes.
+ */
 final class StatusCollector {
-    private static final Problem NOT_SYNCHRONOUS = ProblemId.NOT_SYNCHRONOUS.problem(
-            Problem.CLUSTER,
-            "synchronous replication is inactive because no standby is in sync: if the "
-                    + "leader's host fails now, the most recent acknowledged changes will be lost",
-            "start or repair a standby, or wait until it has caught up. It needs the leader's AGENT_PORT for TCP");
-    private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
-            Problem.CLUSTER,
-            "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",
-            "start a standby, or set SYNCHRONOUS = on and run `mfsha reload` on the leader");
     private static final Set<ProblemId> NETWORK_SYMPTOMS =
             Set.of(ProblemId.VIRTUAL_IP_UNREACHABLE, ProblemId.NO_CHUNKSERVERS);
 
@@ -66,10 +62,9 @@ final class StatusCollector {
     private final CurrentView view;
     private final TakeoverHistory history;
     private final PauseTracker pauses;
-    private final Supplier<List<Problem>> localProblems;
+    private final ProblemRegistry registry;
 
-    /** @param localProblems supplies the problems that this agent's components report */
-    StatusCollector(Cluster cluster, LocalNode localNode, PauseTracker pauses, Supplier<List<Problem>> localProblems) {
+    StatusCollector(Cluster cluster, LocalNode localNode, PauseTracker pauses) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.health = cluster.health();
@@ -77,7 +72,7 @@ final class StatusCollector {
         this.view = cluster.view();
         this.history = cluster.history();
         this.pauses = pauses;
-        this.localProblems = localProblems;
+        this.registry = cluster.problems();
     }
 
     Status collect() {
@@ -100,11 +95,12 @@ final class StatusCollector {
         Optional<NoLeader> noLeader = leader.isPresent()
                 ? Optional.empty()
                 : dissolution(state).or(() -> Optional.of(ProblemCollector.noLeader(members.cluster(), nodes, pause)));
-        List<Problem> found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
+        List<Problem> detected = detectedProblems(nodes);
+        List<Problem> found = withConclusions(detected, nodes, pause, leader.flatMap(_ -> synchronous));
         if (found.stream().anyMatch(StatusCollector::explainsSilence)) {
             nodes.replaceAll(
                     node -> node.role() == Role.LEADER ? node.without(ProblemId.VIRTUAL_IP_UNREACHABLE) : node);
-            found = allProblems(nodes, pause, leader.flatMap(_ -> synchronous));
+            found = withConclusions(detected, nodes, pause, leader.flatMap(_ -> synchronous));
         }
         var status = new Status(
                 members.cluster().self().name(),
@@ -241,33 +237,32 @@ final class StatusCollector {
                 .map(NodeStatus::name);
     }
 
-    private List<Problem> allProblems(
-            List<NodeStatus> nodes, Optional<PauseStatus> pause, Optional<SynchronousStatus> synchronous) {
-        List<String> mismatchedPeers =
-                peers.mismatchedPeers().stream().map(NodeId::name).toList();
-        List<Problem> all = new ArrayList<>();
-        pauses.problem(health.reports()).ifPresent(all::add);
-        all.addAll(ProblemCollector.list(nodes, mismatchedPeers, history.last()));
-        nodes.stream()
+    private List<Problem> detectedProblems(List<NodeStatus> nodes) {
+        String self = members.cluster().self().name();
+        Stream<Problem> ofPeers = nodes.stream()
                 .filter(node -> node.reachable() && !isSelf(node.name()))
-                .forEach(peer -> all.addAll(reportedBy(peer)));
-        all.addAll(localProblems.get());
-        all.addAll(history.recentlyReverted());
+                .flatMap(peer -> reportedBy(peer).stream());
+        return Stream.concat(ofPeers, registry.list().stream().filter(found -> isNews(self, found)))
+                .toList();
+    }
+
+    /** Adds the problems that follow from the state of the whole cluster. */
+    private List<Problem> withConclusions(
+            List<Problem> detected,
+            List<NodeStatus> nodes,
+            Optional<PauseStatus> pause,
+            Optional<SynchronousStatus> synchronous) {
+        List<Problem> all = new ArrayList<>(ProblemCollector.ofNodes(nodes));
+        all.addAll(detected);
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(withoutSynchronousStandby(mode(leader(nodes)), all));
+            all.add(ProblemCollector.withoutSynchronousStandby(mode(leader(nodes)), all));
         }
         if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
             pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));
         }
         return all;
-    }
-
-    /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
-    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others) {
-        boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);
-        return mode == SynchronousStandbys.Mode.STRICT && holdsReplies ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS;
     }
 
     /**
@@ -302,7 +297,10 @@ final class StatusCollector {
                 .toList();
     }
 
-    /** Returns whether a problem in a report is one that this node does not list otherwise. */
+    /**
+     * Returns whether a detected problem is missing from the states of the nodes, which already show each degradation
+     * and each node that is unreachable from here.
+     */
     private boolean isNews(String reporter, Problem found) {
         return found.id() == ProblemId.NODE_UNREACHABLE
                 ? Stream.of(reporter, found.subject())

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.crypto.DropReason;
 import org.mfsha.agent.cluster.status.NoLeaderId;
 import org.mfsha.agent.cluster.status.NodeStatus;
@@ -37,6 +38,7 @@ import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.TestConfig;
 import org.mfsha.agent.runtime.ProblemCollector.NoLeader;
+import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 
@@ -57,14 +59,13 @@ final class ProblemCollectorTest {
 
     @Test
     void healthyClusterHasNoProblems() {
-        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b"), witness("c")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), witness("c"))))
                 .isEmpty();
     }
 
     @Test
     void reportsUnreachableNode() {
-        assertThat(ProblemCollector.list(
-                        List.of(leader("a"), standby("b"), unreachable("c")), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), unreachable("c"))))
                 .singleElement()
                 .asString()
                 .contains("c is not reachable");
@@ -74,7 +75,7 @@ final class ProblemCollectorTest {
     void reportsWhyStandbyIsNotReady() {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
-        assertThat(ProblemCollector.list(List.of(leader("a"), cold), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), cold)))
                 .filteredOn(problem -> problem.id() == ProblemId.STANDBY_NOT_READY)
                 .map(Problem::headline)
                 .containsExactly("b is not a hot standby: loading metadata");
@@ -84,8 +85,7 @@ final class ProblemCollectorTest {
     void remedyForAStandbyFollowsFromTheIdOfItsReason() {
         assertThat(Stream.of("ports-in-use", "reason-of-a-future-release")
                         .map(id -> node("b", "standby", true, false, Optional.of(id), 5, 0, 0))
-                        .flatMap(cold ->
-                                ProblemCollector.list(List.of(leader("a"), cold), List.of(), Optional.empty()).stream())
+                        .flatMap(cold -> ProblemCollector.ofNodes(List.of(leader("a"), cold)).stream())
                         .map(Problem::remedy))
                 .containsExactly(
                         "find the other process with `ss -ltnp` on b",
@@ -119,7 +119,7 @@ final class ProblemCollectorTest {
 
     @Test
     void reportsElectionSettingsMismatchWithKeysToCompare() {
-        assertThat(ProblemCollector.list(List.of(leader("a"), standby("b")), List.of("b"), Optional.empty()))
+        assertThat(ProblemCollector.mismatchedPeers(List.of(new NodeId("b"))))
                 .singleElement()
                 .extracting(Problem::message)
                 .asString()
@@ -132,8 +132,7 @@ final class ProblemCollectorTest {
         var slow = ProblemId.SLOW_DISK.problem("w", "its disk is slow", "");
         var witness = StatusExamples.node("w", NodeKind.WITNESS, Role.WITNESS, false, true, List.of(slow));
 
-        assertThat(ProblemCollector.list(List.of(witness), List.of(), Optional.empty()))
-                .containsExactly(slow);
+        assertThat(ProblemCollector.ofNodes(List.of(witness))).containsExactly(slow);
     }
 
     @ParameterizedTest
@@ -142,20 +141,24 @@ final class ProblemCollectorTest {
         var unreachable = ProblemId.VIRTUAL_IP_UNREACHABLE.problem("a", "", "");
         var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
-        assertThat(ProblemCollector.list(List.of(node), List.of(), Optional.empty()))
-                .map(Problem::id)
-                .containsExactly(expected);
+        assertThat(ProblemCollector.ofNodes(List.of(node))).map(Problem::id).containsExactly(expected);
     }
 
     @Test
     void reportsLagOfStandbyThatIsFarBehind() {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
 
-        assertThat(ProblemCollector.list(List.of(leader("a"), slow), List.of(), Optional.empty()))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), slow)))
                 .singleElement()
                 .returns(ProblemId.REPLICATION_LAG, Problem::id)
                 .returns("b", Problem::subject)
                 .returns("b is 10001 changelog entries behind the leader", Problem::summary);
+    }
+
+    private List<Problem> problemsAfterLoss(Duration age) throws IOException {
+        var history = TakeoverHistory.open(Files.createTempDirectory(directory, "data"));
+        history.add(takeoverWithLostChanges(age));
+        return history.problems();
     }
 
     private static TakeoverRecord takeoverWithLostChanges(Duration age) {
@@ -177,17 +180,15 @@ final class ProblemCollectorTest {
     }
 
     @Test
-    void reportsLostChangesForSevenDays() {
-        List<NodeStatus> nodes = List.of(leader("a"), standby("b"));
+    void reportsLostChangesForSevenDays() throws IOException {
 
-        assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(6)))))
+        assertThat(problemsAfterLoss(Duration.ofDays(6)))
                 .singleElement()
                 .asString()
                 .contains(
                         "2 changelog entries were lost in the takeover of epoch " + "9",
                         "run `mfsha history --lost 9` for details");
-        assertThat(ProblemCollector.list(nodes, List.of(), Optional.of(takeoverWithLostChanges(Duration.ofDays(8)))))
-                .isEmpty();
+        assertThat(problemsAfterLoss(Duration.ofDays(8))).isEmpty();
     }
 
     @Test

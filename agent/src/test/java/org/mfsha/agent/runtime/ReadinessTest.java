@@ -9,6 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
+import org.mfsha.agent.admin.readiness.ConfigDegradations;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
@@ -26,6 +30,7 @@ import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.status.NodeReport;
@@ -66,6 +71,10 @@ final class ReadinessTest {
         settings = new SettingsSync(node.cluster, _ -> {});
         monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
         sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
+        node.cluster
+                .problems()
+                .registerImmediate(new ConfigDegradations(
+                        "m2", sync, node.cluster.health(), node.cluster.view(), node.cluster.history()));
     }
 
     private void receiveHeartbeat(Role role, long clockOffsetMillis) {
@@ -85,7 +94,7 @@ final class ReadinessTest {
         assertThat(node.cluster.problems().list())
                 .map(Problem::id)
                 .filteredOn(id -> id != ProblemId.CONFIG_NOT_APPLIED) // The fixture bypasses SettingsSync.
-                .containsExactly(ProblemId.INTERPOSER_INACTIVE);
+                .containsExactly(ProblemId.INTERPOSER_INACTIVE, ProblemId.NODE_UNREACHABLE); // m1 sends no heartbeats.
         assertThat(node.hasProblem("mfsmaster is a fake; use a real one")).isTrue();
         assertThat(node.replica.report().blockers()).isEmpty();
 
@@ -124,9 +133,9 @@ final class ReadinessTest {
         var strict = SynchronousStandbys.Mode.STRICT;
         List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.local("", ""));
 
-        assertThat(StatusCollector.withoutSynchronousStandby(strict, List.of()).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of()).id())
                 .isEqualTo(ProblemId.CLIENTS_BLOCKED);
-        assertThat(StatusCollector.withoutSynchronousStandby(strict, failed).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed).id())
                 .isEqualTo(ProblemId.NOT_SYNCHRONOUS);
     }
 
@@ -161,25 +170,79 @@ final class ReadinessTest {
 
     @Test
     void passesOnSharedProblemsAndIsNotDegradedByThem() {
-        monitor.share(() -> List.of(
-                ProblemId.AGENT_OUTDATED.local("", ""),
-                ProblemId.DISK_FAILED.local("", ""),
-                ProblemId.MASTER_BUSY.local("", "")));
+        node.cluster
+                .problems()
+                .register(() -> List.of(
+                        ProblemId.AGENT_OUTDATED.local("", ""),
+                        ProblemId.DISK_FAILED.local("", ""),
+                        ProblemId.MASTER_BUSY.local("", "")));
+        monitor.share();
 
         Await.until("the problem", () -> reported().contains(ProblemId.DISK_FAILED));
 
         assertThat(reported())
-                .containsExactly(ProblemId.DISK_FAILED, ProblemId.MASTER_BUSY, ProblemId.NODE_UNREACHABLE);
+                .containsExactly(
+                        ProblemId.INTERPOSER_INACTIVE,
+                        ProblemId.DISK_FAILED,
+                        ProblemId.MASTER_BUSY,
+                        ProblemId.NODE_UNREACHABLE);
         assertThat(monitor.results(Optional.of(sync), List.of()).health().flags())
                 .isEmpty();
+    }
+
+    @Test
+    void reportsDegradationOfAnyRegisteredSource() {
+        node.cluster.problems().register(() -> List.of(ProblemId.SLOW_DISK.local("", "")));
+
+        monitor.share();
+
+        Await.asserted(
+                "the flag",
+                () -> assertThat(monitor.results(Optional.of(sync), List.of())
+                                .health()
+                                .flags())
+                        .containsExactly(new PeerMessage.Flag("m2", ProblemId.SLOW_DISK)));
+    }
+
+    @Test
+    void reportsWrongClockWhileAnotherSourceIsBlocked() throws InterruptedException {
+        var blocked = new CountDownLatch(1);
+        var released = new CompletableFuture<List<Problem>>();
+        node.cluster.problems().register(() -> {
+            blocked.countDown();
+            return released.join();
+        });
+        monitor.share();
+        assertThat(blocked.await(1, TimeUnit.MINUTES)).isTrue();
+
+        try {
+            receiveHeartbeat(Role.LEADER, 86_400_000);
+            assertThat(reported()).contains(ProblemId.CLOCK_OFFSET);
+        } finally {
+            released.complete(List.of());
+        }
+    }
+
+    @Test
+    void statusListsOwnDegradationAndSilentVoterOnlyOnce() {
+        node.cluster.problems().registerImmediate(() -> List.of(ProblemId.SLOW_DISK.local("", "")));
+        StatusCollector collector = collector();
+
+        Await.asserted("the status", () -> {
+            node.cluster
+                    .health()
+                    .accept("m2", monitor.results(Optional.of(sync), List.of()).health());
+            assertThat(collector.collect().problems())
+                    .map(Problem::id)
+                    .containsOnlyOnce(ProblemId.SLOW_DISK, ProblemId.NODE_UNREACHABLE);
+        });
     }
 
     private StatusCollector collector() {
         return new StatusCollector(
                 node.cluster,
                 new Witness(node.cluster.members().config(), node.cluster, monitor),
-                new PauseTracker(Optional::empty),
-                List::of);
+                new PauseTracker(Optional::empty));
     }
 
     @ParameterizedTest

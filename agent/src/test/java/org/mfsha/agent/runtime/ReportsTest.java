@@ -67,8 +67,8 @@ final class ReportsTest {
             readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}), () -> voteWriteTime);
             node = new Witness(config, cluster, readiness);
             sender = new HeartbeatSender(cluster, node, pauses, new VoterTable());
-            status = new StatusCollector(cluster, node, pauses, List::of);
-            readiness.share(cluster.problems()::list);
+            status = new StatusCollector(cluster, node, pauses);
+            readiness.share();
         }
 
         void listen() throws IOException, InterruptedException {

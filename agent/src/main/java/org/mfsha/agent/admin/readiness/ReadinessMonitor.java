@@ -7,28 +7,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Cluster;
-import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Scope;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
+import org.mfsha.agent.cluster.status.ProblemSource;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
-import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
@@ -47,14 +41,12 @@ public final class ReadinessMonitor implements AutoCloseable {
     private final SettingsSync settings;
     private final Path versionFile;
     private final Optional<Position> finalPosition;
-    private final Supplier<Duration> voteWriteTime;
     private final LeaderProbe leaderProbe;
     private final ChunkserverPathMonitor chunkserverPaths = new ChunkserverPathMonitor();
     private final CheckFailure pathFailure = new CheckFailure("whether clients can reach the candidates");
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile Optional<ClientPathMonitor> paths = Optional.empty();
     private volatile ProblemSample shared = new ProblemSample(List.of(), BootClock.nanos());
-    private volatile Optional<Map.Entry<String, HealthReport>> reference = Optional.empty();
     private volatile long persistedVersion;
 
     /**
@@ -65,7 +57,6 @@ public final class ReadinessMonitor implements AutoCloseable {
             throws IOException {
         this.cluster = cluster;
         this.settings = settings;
-        this.voteWriteTime = voteWriteTime;
         this.leaderProbe = new LeaderProbe(
                 cluster, () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
         this.versionFile = config().local().dataPath().resolve(SettingsSync.KNOWN_VERSION_FILE);
@@ -76,6 +67,9 @@ public final class ReadinessMonitor implements AutoCloseable {
         cluster.problems().registerSingle(leaderProbe::problem);
         cluster.problems().registerSingle(chunkserverPaths::problem);
         cluster.problems().registerSingle(pathFailure::problem);
+        cluster.problems()
+                .registerImmediate(ProblemSource.of(() -> leaderProbe.finding().map(LeaderProbe.Silence::problem)));
+        cluster.problems().registerImmediate(new ElectionChecks(cluster.members(), cluster.peers(), voteWriteTime));
     }
 
     /** Returns the component that installs the cluster-wide settings on this node. */
@@ -111,6 +105,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts the tests of the clients' paths. Not called on a witness. */
     public void watch(ClientPathMonitor monitor) {
         paths = Optional.of(monitor);
+        cluster.problems().registerImmediate(monitor::degradations);
         repeat("path-probe", () -> {
             try {
                 monitor.check();
@@ -122,13 +117,11 @@ public final class ReadinessMonitor implements AutoCloseable {
         });
     }
 
-    /** Starts to pass this node's {@linkplain Scope#SHARED shared} problems to the others. */
-    public void share(Supplier<List<Problem>> problems) {
+    /** Starts to sample the problems that this node passes to the others; see {@link ProblemRegistry#listShared}. */
+    public void share() {
         shared = new ProblemSample(List.of(), BootClock.nanos());
         repeat("share-problems", INTERVAL.multipliedBy(4), () -> {
-            List<Problem> found = problems.get().stream()
-                    .filter(problem -> problem.id().scope() == Scope.SHARED)
-                    .toList();
+            List<Problem> found = cluster.problems().listShared();
             shared = new ProblemSample(found, BootClock.nanos());
         });
     }
@@ -181,43 +174,9 @@ public final class ReadinessMonitor implements AutoCloseable {
     public Results results(Optional<ConfigSync> sync, List<String> hardwareAddresses) {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
-        List<Problem> found =
-                new ArrayList<>(paths.map(ClientPathMonitor::degradations).orElse(List.of()));
-        Optional<LeaderProbe.Silence> silence = leaderProbe.finding();
-        silence.map(LeaderProbe.Silence::problem).ifPresent(found::add);
-        Duration electionTimeout =
-                Duration.ofMillis(Math.max(config().value(Key.LEASE_MILLIS), config().value(Key.DETECTION_MILLIS)));
-        if (!config().cluster().isExternal()) {
-            ReadinessRules.slowDisk(self(), voteWriteTime.get(), electionTimeout)
-                    .ifPresent(found::add);
-        }
-        ReadinessRules.configWarning(self(), state.warnings()).ifPresent(found::add);
-        Optional<String> leader = sync.isPresent() ? otherLeader() : Optional.empty();
-        ClockRules.degradation(self(), cluster.peers().clockOffsets(config().cluster()))
-                .ifPresent(found::add);
-        // The comparison outlasts that leader, because a difference affects clients only after the takeover.
-        leader.or(() -> reference.map(Map.Entry::getKey))
-                .flatMap(name -> Optional.ofNullable(cluster.health().current().get(name))
-                        .map(latest -> Map.entry(name, latest)))
-                .ifPresent(latest -> reference = Optional.of(latest));
-        reference
-                .flatMap(last -> ReadinessRules.drift(self(), state, last.getKey(), last.getValue()))
-                .ifPresent(found::add);
-        found.addAll(shared.reportedAt(self(), BootClock.nanos()));
-        if (config().cluster().self().kind() == NodeKind.CANDIDATE) {
-            for (Node peer : config().cluster().peers()) {
-                if (peer.kind().votes()
-                        && cluster.peers()
-                                .of(new NodeId(peer.name()))
-                                .filter(LastSeen::isReachable)
-                                .isEmpty()) {
-                    found.add(ProblemId.NODE_UNREACHABLE.problem(
-                            peer.name(),
-                            self() + " receives no messages from " + peer.name() + ", whose vote it may need",
-                            "open AGENT_PORT between them"));
-                }
-            }
-        }
+        List<Problem> found = new ArrayList<>(shared.reportedAt(self(), BootClock.nanos()));
+        found.addAll(cluster.problems().listImmediate());
+
         var report = new HealthReport(
                 persistedVersion,
                 state.version(),
@@ -228,18 +187,9 @@ public final class ReadinessMonitor implements AutoCloseable {
                 finalPosition,
                 0);
         return new Results(
-                report, found, silence.map(LeaderProbe.Silence::endpoints).orElse(List.of()));
-    }
-
-    /** Returns the latest leader; empty if that is this node. */
-    private Optional<String> otherLeader() {
-        // The history arrives over the stream, which may be blocked.
-        return cluster.view()
-                .get()
-                .leader()
-                .map(NodeId::name)
-                .or(() -> cluster.history().last().map(TakeoverRecord::leader))
-                .filter(name -> !name.equals(self()));
+                report,
+                found,
+                leaderProbe.finding().map(LeaderProbe.Silence::endpoints).orElse(List.of()));
     }
 
     /** Returns the results that may keep this candidate from taking over. Does not block. */

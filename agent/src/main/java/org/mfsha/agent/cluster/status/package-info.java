@@ -8,10 +8,7 @@
  * does not send it. Nodes send their own state to each other in a {@code NodeReport}. The documentation
  * contains sample output of {@code mfsha status}, which a test compares with the real output.
  *
- * <p>To report a new problem, add a row to {@link org.mfsha.agent.cluster.status.ProblemId} and describe it in
- * {@code docs/reference/problems.md}. Return the {@link org.mfsha.agent.cluster.status.Problem} from the component that
- * detects it, and add that component to the {@link org.mfsha.agent.cluster.status.ProblemRegistry}. A task of the
- * leader is registered automatically. The status, {@code mfsha doctor}, the health checks, the metrics and the alerts
- * then follow the row. If the problem causes others, add it to {@link org.mfsha.agent.cluster.status.ProblemOrder}.
+ * <p>{@link org.mfsha.agent.cluster.status.ProblemId} is the table of all problems, and each agent lists its own in the
+ * {@link org.mfsha.agent.cluster.status.ProblemRegistry}. {@code ARCHITECTURE.md} describes how to add one.
  */
 package org.mfsha.agent.cluster.status;

@@ -1,0 +1,63 @@
+package org.mfsha.agent.admin.readiness;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.mfsha.agent.cluster.ClockRules;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.PeerTable.LastSeen;
+import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemSource;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
+import org.mfsha.agent.config.Node;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
+
+/** Reports a slow disk, a wrong clock, and voters that this node does not hear. Thread-safe. */
+final class ElectionChecks implements ProblemSource {
+    private final Members members;
+    private final PeerTable peers;
+    private final Supplier<Duration> voteWriteTime;
+
+    /** @param voteWriteTime how long this node takes to persist a vote */
+    ElectionChecks(Members members, PeerTable peers, Supplier<Duration> voteWriteTime) {
+        this.members = members;
+        this.peers = peers;
+        this.voteWriteTime = voteWriteTime;
+    }
+
+    /** Does not block. */
+    @Override
+    public List<Problem> problems() {
+        Config config = members.config();
+        ClusterConfig cluster = config.cluster();
+        String self = cluster.self().name();
+        List<Problem> found = new ArrayList<>();
+        if (!cluster.isExternal()) {
+            Duration electionTimeout =
+                    Duration.ofMillis(Math.max(config.value(Key.LEASE_MILLIS), config.value(Key.DETECTION_MILLIS)));
+            ReadinessRules.slowDisk(self, voteWriteTime.get(), electionTimeout).ifPresent(found::add);
+        }
+        ClockRules.degradation(self, peers.clockOffsets(cluster)).ifPresent(found::add);
+        if (cluster.self().kind() == NodeKind.CANDIDATE) {
+            for (Node peer : cluster.peers()) {
+                if (peer.kind().votes() && !isReachable(peer)) {
+                    found.add(ProblemId.NODE_UNREACHABLE.problem(
+                            peer.name(),
+                            self + " receives no messages from " + peer.name() + ", whose vote it may need",
+                            "open AGENT_PORT between them"));
+                }
+            }
+        }
+        return found;
+    }
+
+    private boolean isReachable(Node peer) {
+        return peers.of(new NodeId(peer.name())).filter(LastSeen::isReachable).isPresent();
+    }
+}
