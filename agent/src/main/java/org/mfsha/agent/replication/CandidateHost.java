@@ -43,8 +43,8 @@ public record CandidateHost(
         launcher.configStore().resolveNewAccounts(AccountLookup.TIMEOUT);
         VirtualIp virtualIp =
                 VirtualIp.open(config.virtualIps(), config.master().ports(), connections);
-        virtualIp.allowMetaloggers(config.metadataReaders());
-        virtualIp.restrictLocalUsers(store.masterUid());
+        virtualIp.firewall().allowMetaloggers(config.metadataReaders());
+        virtualIp.firewall().restrictLocalUsers(store.masterUid());
         return new CandidateHost(store, launcher, virtualIp, connections, unmanagedMaster, new ReplyRecords());
     }
 }

@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.replication.state.DiskData;
@@ -16,7 +15,7 @@ import org.mfsha.agent.replication.state.ReplicaLifecycle;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReservationTransfer;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.Announcements;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
@@ -46,7 +45,7 @@ public final class LeaderController {
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
-    private final VirtualIp virtualIp;
+    private final Announcements announcements;
     private final EventQueue events;
     private final ReservationTransfer reservations;
     private final MasterLease lease;
@@ -55,16 +54,16 @@ public final class LeaderController {
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             StandbyController standbyController,
-            VirtualIp virtualIp,
-            EventQueue events,
-            Network network) {
+            Announcements announcements,
+            ReservationTransfer reservations,
+            EventQueue events) {
         this.lifecycle = lifecycle;
         this.thread = thread;
         this.standbyController = standbyController;
-        this.virtualIp = virtualIp;
+        this.announcements = announcements;
         this.events = events;
-        this.reservations = new ReservationTransfer(virtualIp, network);
-        this.lease = new MasterLease(virtualIp, events);
+        this.reservations = reservations;
+        this.lease = new MasterLease(announcements, events);
     }
 
     /** Returns the executor of the actions that concern only the lease or the process. */
@@ -79,7 +78,7 @@ public final class LeaderController {
 
     /** Immediately suspends mfsmaster and removes the virtual IP. */
     public void suspend() {
-        virtualIp.stopAnnouncing();
+        announcements.stopAnnouncing();
         Optional<CompletableFuture<Void>> suspended = lease.armedProcess().map(GuardedMaster::suspend);
         thread.run("record that mfsmaster is suspended", () -> {
             suspended.ifPresent(CompletableFuture::join);
@@ -94,7 +93,7 @@ public final class LeaderController {
         thread.run("resume serving after a suspension", () -> {
             lifecycle.state().ifServing().ifPresent(activeMaster -> {
                 activeMaster.onResumed();
-                virtualIp.announce(); // Other hosts may have learned a different route during the suspension.
+                announcements.announce(); // Other hosts may have learned a different route during the suspension.
             });
         });
     }

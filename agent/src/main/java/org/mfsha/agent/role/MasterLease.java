@@ -18,7 +18,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.serving.StandbyPromotion;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.Announcements;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.protocol.Event;
 import org.mfsha.linux.BootClock;
@@ -34,7 +34,7 @@ public final class MasterLease {
     /** A lease expiry far in the past. It is not 0, which would mean "no time". */
     private static final long EXPIRED = 1;
 
-    private final VirtualIp virtualIp;
+    private final Announcements announcements;
     private final EventQueue events;
 
     /** Empty while this node is not the leader. The core thread writes it, and the takeover reads it. */
@@ -61,8 +61,8 @@ public final class MasterLease {
 
     private record Termination(long atNanos, String message) {}
 
-    MasterLease(VirtualIp virtualIp, EventQueue events) {
-        this.virtualIp = virtualIp;
+    MasterLease(Announcements announcements, EventQueue events) {
+        this.announcements = announcements;
         this.events = events;
     }
 
@@ -190,7 +190,7 @@ public final class MasterLease {
     void forgetProcess() {
         guardArmed = false;
         process = Optional.empty();
-        virtualIp.stopAnnouncing();
+        announcements.stopAnnouncing();
     }
 
     /**

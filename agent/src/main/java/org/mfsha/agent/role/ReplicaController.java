@@ -46,7 +46,8 @@ import org.mfsha.agent.replication.upkeep.SessionListPoller;
 import org.mfsha.agent.serving.AbsentMountsTransfer;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReplayBarrier;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.ReservationTransfer;
+import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.storage.ColdStartMarker;
 import org.mfsha.agent.storage.FinalPositionFile;
 import org.mfsha.agent.storage.RejectedEntries;
@@ -91,7 +92,7 @@ public final class ReplicaController
     private final EpochUndo epochUndo;
     private final DownloadLimit downloadLimit = new DownloadLimit(() -> config.value(Key.DOWNLOAD_BYTES_PER_SECOND));
     private final MasterLauncher launcher;
-    private final VirtualIp virtualIp;
+    private final MasterFirewall firewall;
     private final UnmanagedMaster unmanagedMaster;
     private final ReplyRecords replyRecords;
     private final Cluster cluster;
@@ -116,7 +117,7 @@ public final class ReplicaController
         this.store = host.store();
         var builder = new ReplicaBuilder(store, host.launcher(), logFetchClient, downloadLimit);
         this.launcher = host.launcher();
-        this.virtualIp = host.virtualIp();
+        this.firewall = host.virtualIp().firewall();
         this.unmanagedMaster = host.unmanagedMaster();
         this.cluster = cluster;
         this.lifecycle = new ReplicaLifecycle(
@@ -142,7 +143,12 @@ public final class ReplicaController
                 readiness,
                 cluster);
         this.leaderController = new LeaderController(
-                lifecycle, thread, standbyController, virtualIp, cluster.events(), cluster.network());
+                lifecycle,
+                thread,
+                standbyController,
+                host.virtualIp().announcements(),
+                new ReservationTransfer(firewall, cluster.network()),
+                cluster.events());
         this.takeover =
                 new Takeover(() -> this.config, host, cluster, lifecycle, thread, standbyController, leaderController);
         this.rollback = new Rollback(lifecycle, thread, store, cluster, host.connections());
@@ -279,7 +285,7 @@ public final class ReplicaController
         config = newConfig;
         thread.run(
                 "update the hosts that may read the metadata",
-                () -> virtualIp.allowMetaloggers(newConfig.metadataReaders()));
+                () -> firewall.allowMetaloggers(newConfig.metadataReaders()));
         thread.run("apply the reloaded replication settings", () -> {
             takeover.prepareInAdvance();
             lifecycle.state().ifServing().ifPresent(activeMaster -> activeMaster.setSyncMode(newConfig.synchronous()));
@@ -298,7 +304,7 @@ public final class ReplicaController
             try {
                 Optional<ActiveMaster> activeMaster = lifecycle.state().ifServing();
                 if (activeMaster.isPresent()) {
-                    virtualIp.revealClientCloses();
+                    firewall.revealClientCloses();
                     launcher.reloadIfChanged(
                             activeMaster.get().directory(), activeMaster.get().master());
                 }

@@ -125,11 +125,11 @@ public final class Takeover {
         }
         if (config.get().cluster().isExternal()) {
             // The failover manager may still assign the virtual IP to the setup that mfsha is replacing.
-            host.virtualIp().applyNonBlockingRules();
+            host.virtualIp().firewall().applyNonBlockingRules();
         } else {
-            host.virtualIp().prepareTakeover();
+            host.virtualIp().firewall().prepareTakeover();
         }
-        host.virtualIp().warmUp();
+        host.virtualIp().announcements().warmUp();
         Recovery.warmUp();
     }
 
@@ -251,7 +251,7 @@ public final class Takeover {
     private void moveLocalPeers() {
         try {
             if (!config.get().cluster().isExternal() && Exports.admitOwnAddress(config.get())) {
-                host.virtualIp().preferOwnAddress();
+                host.virtualIp().sourceAddress().preferOwnAddress();
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "local mounts may stall at the first switchover: {0}", e.getMessage());
@@ -270,9 +270,19 @@ public final class Takeover {
         var fetched = reservations.fetch(request);
         lease.attach(master);
 
-        Recovery.FormerPeers peers =
-                request.formerPeers(settings.cluster(), host.connections(), cluster.chunkservers(), virtualIp.ports());
-        Recovery recovery = Recovery.prepare(virtualIp, peers, cluster, master.interposer(), settings);
+        Recovery.FormerPeers peers = request.formerPeers(
+                settings.cluster(),
+                host.connections(),
+                cluster.chunkservers(),
+                virtualIp.endpoint().ports());
+        Recovery recovery = Recovery.prepare(
+                virtualIp.endpoint(),
+                virtualIp.connections(),
+                virtualIp.firewall(),
+                peers,
+                cluster,
+                master.interposer(),
+                settings);
         boolean proxied = recovery.isProxying();
         phases.endPhase("prepare-proxy");
         boolean prepared = false;
@@ -296,7 +306,7 @@ public final class Takeover {
             return new Prepared(request, adoption, settings, standby, gate, chunks, recovery, fetched);
         } finally {
             if (!prepared) {
-                virtualIp.releaseClientPort();
+                virtualIp.standbyPorts().releaseClientPort();
                 abandon(master, recovery);
             }
         }
@@ -310,7 +320,7 @@ public final class Takeover {
             serving = outcome instanceof Irrevocable;
             return outcome;
         } finally {
-            host.virtualIp().releaseClientPort();
+            host.virtualIp().standbyPorts().releaseClientPort();
             if (!serving) {
                 abandon(takeover.standby().master(), takeover.recovery());
             }
@@ -367,7 +377,7 @@ public final class Takeover {
     /** A failure does not abort the takeover. The promotion tests whether the port is free. */
     private void reserveClientPort() {
         try {
-            host.virtualIp().reserveClientPort();
+            host.virtualIp().standbyPorts().reserveClientPort();
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not prepare the client port", e);
         }
@@ -394,7 +404,7 @@ public final class Takeover {
         }
         SyncReplication.prepareTakeover(settings.synchronous(), master.interposer());
         try {
-            host.virtualIp().refuseChunkservers(unheld.isPresent() ? launcher.movingAddresses() : List.of());
+            host.virtualIp().firewall().refuseChunkservers(unheld.isPresent() ? launcher.movingAddresses() : List.of());
         } catch (IOException e) {
             // An outage would be worse. The status reports a chunkserver that then registers with a virtual IP.
             LOG.log(Level.ERROR, "could not update the firewall rules for the registration of chunkservers", e);
@@ -415,7 +425,7 @@ public final class Takeover {
      */
     private void prepareFirewall() {
         try {
-            host.virtualIp().prepareTakeover();
+            host.virtualIp().firewall().prepareTakeover();
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not install the firewall rules for the virtual IP", e);
         }

@@ -109,7 +109,8 @@ final class Candidate implements LocalNode {
                 config.master().dataPath(),
                 unmanagedMaster::mayImportData,
                 config.cluster().isExternal());
-        this.clientPaths = new ClientPathMonitor(cluster, virtualIp);
+        this.clientPaths =
+                new ClientPathMonitor(cluster, virtualIp.endpoint(), virtualIp.connections(), virtualIp.standbyPorts());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,
@@ -401,7 +402,7 @@ final class Candidate implements LocalNode {
         @Override
         public boolean hasClients() {
             try {
-                return virtualIp.recentlyEstablished().stream()
+                return virtualIp.connections().recentlyEstablished().stream()
                         .anyMatch(connection ->
                                 !Host.local().hasAddress(connection.client().getAddress()));
             } catch (IOException e) {
@@ -412,7 +413,7 @@ final class Candidate implements LocalNode {
 
         @Override
         public void onStartHooksFinished() {
-            virtualIp.announce(); // It may only now have become reachable for clients.
+            virtualIp.announcements().announce(); // It may only now have become reachable for clients.
         }
     }
 }

@@ -20,7 +20,7 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.Host.AssignedAddress;
 import org.mfsha.agent.serving.proxy.Recovery.FormerPeers;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
@@ -66,7 +66,7 @@ final class AbsentPeers {
     }
 
     /** Returns a monitor that expects the previous leader's peers, except for those on a lost host. */
-    static AbsentPeers of(FormerPeers former, VirtualIp virtualIp, UnaryOperator<String> hostName) {
+    static AbsentPeers of(FormerPeers former, MasterEndpoint endpoint, UnaryOperator<String> hostName) {
         return new AbsentPeers(
                 Stream.concat(
                                 peers(CHUNKSERVER, former.awaitedChunkservers(), Set.of()),
@@ -74,7 +74,7 @@ final class AbsentPeers {
                         .toList(),
                 address -> mayChange(
                         address,
-                        virtualIp.clientEndpoint().getAddress(),
+                        endpoint.clientEndpoint().getAddress(),
                         Host.local().addresses()),
                 hostName);
     }

@@ -134,13 +134,14 @@ public final class ActiveMaster implements AutoCloseable {
         this.chunks = chunks;
         this.closed = closed;
         this.retries = new RetryUntilDone(closed);
-        this.clientBlocker = new ClientBlocker(virtualIp::blockClients, virtualIp::unblockClients, retries);
+        this.clientBlocker =
+                new ClientBlocker(virtualIp.firewall()::blockClients, virtualIp.firewall()::unblockClients, retries);
         this.logSegments = new SegmentedChangelog(firstSegment, LOG_SEGMENT_BYTES);
         this.lineage = promoted.lineage();
         this.takeoverEpoch = lineage.epoch();
         this.leaderLog = new LeaderLog(logSegments);
         var localMaster = new InetSocketAddress(
-                context.launcher().nodeAddress(), virtualIp.ports().metaloggers());
+                context.launcher().nodeAddress(), virtualIp.endpoint().ports().metaloggers());
         this.tailer = new ChangelogTailer(directory(), localMaster, leaderLog, events::selfChanged);
         this.sync = new SyncReplication(
                 context.settings().synchronous(), firstVersion, master().interposer(), BootClock.nanos());
@@ -150,7 +151,7 @@ public final class ActiveMaster implements AutoCloseable {
                 description -> cluster.stepDown()
                         .reportImpaired(Cause.DISK_FULL, Optional.empty(), Duration.ZERO, description));
         this.health = new HealthCheck(
-                virtualIp,
+                virtualIp.endpoint(),
                 master()::cpuTime,
                 () -> Duration.ofMillis(cluster.members().config().value(Key.MASTER_HANG_MILLIS)),
                 HangDetector.countConsecutiveFailures(lineage),
@@ -159,10 +160,20 @@ public final class ActiveMaster implements AutoCloseable {
                 () -> sync.waitForStandbys(BootClock.nanos()).isPresent(),
                 tailer::recordMasterVersion);
         this.connections = new ConnectionMonitor(
-                cluster, virtualIp, context.connections(), recovery, health, retries, this::epoch);
-        this.announcements = new LateAnnouncements(virtualIp::announceAgain, this::awaitsPeers);
-        this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp, cluster.history());
-        this.mounts = new MountMonitor(virtualIp, master().interposer(), recovery.formerPeers(), chunks.hostNames());
+                cluster,
+                virtualIp.endpoint(),
+                virtualIp.connections(),
+                virtualIp.firewall(),
+                virtualIp.links(),
+                context.connections(),
+                recovery,
+                health,
+                retries,
+                this::epoch);
+        this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
+        this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp.endpoint(), cluster.history());
+        this.mounts = new MountMonitor(
+                virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), chunks.hostNames());
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,

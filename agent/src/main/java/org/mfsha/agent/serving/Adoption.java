@@ -99,7 +99,7 @@ public final class Adoption {
         // No master is serving from here on, so the failure of an optional step must not abort the takeover.
         runAndLogFailure(
                 "block clients until the new mfsmaster is listening",
-                () -> virtualIp.blockClientsUntilTakeover(knownConnections.all()));
+                () -> virtualIp.firewall().blockClientsUntilTakeover(knownConnections.all()));
         replication.close();
         if (!result.drained || !tryFreePorts()) {
             master.awaitExit(EXIT_TIMEOUT);
@@ -114,7 +114,8 @@ public final class Adoption {
      */
     private Result drainAndKill(Standby standby, long epoch, LongSupplier lease, PhaseTimer phases)
             throws IOException, InterruptedException {
-        Optional<String> mismatch = master.portMismatch(virtualIp.ports()).map(Problem::message);
+        Optional<String> mismatch =
+                master.portMismatch(virtualIp.endpoint().ports()).map(Problem::message);
         if (mismatch.isPresent()) {
             throw new IOException(mismatch.get());
         }
@@ -123,7 +124,7 @@ public final class Adoption {
         long blockedUntil = BootClock.nanos() + Firewall.BLOCK_TIMEOUT.toNanos();
         boolean killed = false;
         try {
-            virtualIp.blockClients();
+            virtualIp.firewall().blockClients();
             phases.endPhase("block-clients");
             long deadline = BootClock.nanos() + DRAIN_TIMEOUT.toNanos();
             replication.drain(deadline);
@@ -131,7 +132,7 @@ public final class Adoption {
             if (!standby.awaitReplayed(standby.nextVersion(), Duration.ofNanos(deadline - BootClock.nanos()))) {
                 throw new IOException("the standby is still replaying a long operation: try again later");
             }
-            knownConnections.replace(epoch, virtualIp.established(), Duration.ZERO);
+            knownConnections.replace(epoch, virtualIp.connections().established(), Duration.ZERO);
             // Collect entries that mfsmaster has generated on its own in the meantime, so that no metalogger is ahead.
             replication.drain(deadline);
             phases.endPhase("drain");
@@ -141,7 +142,7 @@ public final class Adoption {
             killed = true;
         } finally {
             if (!killed) { // If unblocking fails, the firewall rule expires automatically.
-                runAndLogFailure("unblock the clients", virtualIp::unblockClients);
+                runAndLogFailure("unblock the clients", virtualIp.firewall()::unblockClients);
             }
         }
         boolean blockedThroughout = BootClock.nanos() < blockedUntil;
@@ -154,7 +155,7 @@ public final class Adoption {
 
     private boolean tryFreePorts() {
         try {
-            return virtualIp.freePorts();
+            return virtualIp.listeners().freePorts();
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,

@@ -13,7 +13,8 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
@@ -43,7 +44,8 @@ final class ChunkMonitor implements LeaderTask {
     /** Without the interposer, each read runs the nft program. None is made while all chunkservers are present. */
     private static final int ROUNDS_PER_FIREWALL_READ = 5;
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
+    private final MasterFirewall firewall;
     private final KnownChunkservers known;
     private final Placeholders placeholders;
     private final UnverifiedChunks unverified;
@@ -74,14 +76,16 @@ final class ChunkMonitor implements LeaderTask {
      * @param enableJobs writes the configuration in which the chunk jobs run, and makes mfsmaster reload it
      */
     ChunkMonitor(
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
+            MasterFirewall firewall,
             KnownChunkservers known,
             Placeholders placeholders,
             UnverifiedChunks unverified,
             MovingChunkservers moving,
             ChunkHealth health,
             RetryUntilDone.Attempt enableJobs) {
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
+        this.firewall = firewall;
         this.known = known;
         this.placeholders = placeholders;
         this.unverified = unverified;
@@ -122,7 +126,7 @@ final class ChunkMonitor implements LeaderTask {
     private synchronized void poll() {
         placeholders.keepAlive();
         List<Problem> found = new ArrayList<>();
-        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             examine(master, found);
         } catch (ProtocolException e) {
             report = Optional.empty();
@@ -179,7 +183,7 @@ final class ChunkMonitor implements LeaderTask {
     private void readFirewallRefusals() {
         long now = BootClock.nanos();
         try {
-            virtualIp.refusedChunkservers().forEach(source -> moving.onRefused(source, now));
+            firewall.refusedChunkservers().forEach(source -> moving.onRefused(source, now));
         } catch (IOException e) {
             // A missing table is restored elsewhere, and must not delay the chunk jobs.
             LOG.log(Level.DEBUG, () -> "could not read the refused chunkservers from the firewall: " + e.getMessage());

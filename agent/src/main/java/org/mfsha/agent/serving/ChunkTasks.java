@@ -9,6 +9,7 @@ import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.deletions.DeletionCheck;
@@ -28,18 +29,19 @@ record ChunkTasks(
             Standby promoted, ChunkResolution resolution, ActiveMaster.Context context, CountDownLatch closed) {
         Cluster cluster = context.cluster();
         VirtualIp virtualIp = context.virtualIp();
+        MasterEndpoint endpoint = virtualIp.endpoint();
         MasterLauncher launcher = context.launcher();
         Duration timeout = Duration.ofSeconds(context.settings().value(Key.REPLICATIONS_DELAY_SECONDS));
         var verifier = new DeletionVerifier(
-                virtualIp,
+                endpoint,
+                virtualIp.connections(),
                 cluster.deletions(),
                 cluster.chunkservers(),
                 new DeletionCheck(timeout, BootClock.nanos()),
                 closed);
         var unverified = new UnverifiedChunks(
-                virtualIp, resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
-        var chunkserverPort = new InetSocketAddress(
-                virtualIp.clientEndpoint().getAddress(), virtualIp.ports().chunkservers());
+                endpoint, resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
+        InetSocketAddress chunkserverPort = endpoint.at(endpoint.ports().chunkservers());
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
         HostNames hostNames = HostNames.using(cluster.members());
         var moving = new MovingChunkservers(
@@ -47,7 +49,8 @@ record ChunkTasks(
                 context.settings().cluster().self().name(),
                 hostNames::of);
         var monitor = new ChunkMonitor(
-                virtualIp,
+                endpoint,
+                virtualIp.firewall(),
                 cluster.chunkservers(),
                 placeholders,
                 unverified,

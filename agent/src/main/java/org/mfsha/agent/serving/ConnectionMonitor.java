@@ -19,7 +19,10 @@ import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.serving.proxy.Recovery;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterConnections;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterFirewall;
+import org.mfsha.agent.serving.vip.VirtualIpLinks;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.ChunkserverList;
@@ -54,7 +57,10 @@ final class ConnectionMonitor implements LeaderTask {
     private static final Duration QUERY_TIMEOUT = Duration.ofMillis(500);
 
     private final Cluster cluster;
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
+    private final MasterConnections connections;
+    private final MasterFirewall firewall;
+    private final VirtualIpLinks links;
     private final KnownConnections knownConnections;
     private final Recovery recovery;
     private final HealthCheck health;
@@ -74,14 +80,20 @@ final class ConnectionMonitor implements LeaderTask {
 
     ConnectionMonitor(
             Cluster cluster,
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
+            MasterConnections connections,
+            MasterFirewall firewall,
+            VirtualIpLinks links,
             KnownConnections knownConnections,
             Recovery recovery,
             HealthCheck health,
             RetryUntilDone retries,
             LongSupplier currentEpoch) {
         this.cluster = cluster;
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
+        this.connections = connections;
+        this.firewall = firewall;
+        this.links = links;
         this.knownConnections = knownConnections;
         this.recovery = recovery;
         this.health = health;
@@ -101,7 +113,7 @@ final class ConnectionMonitor implements LeaderTask {
 
     /** Requests mfsmaster's list of chunkservers. May be called by any thread. */
     ChunkserverList listChunkservers() throws IOException {
-        try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
+        try (MasterProbe probe = endpoint.probeMaster(QUERY_TIMEOUT)) {
             return probe.chunkservers();
         }
     }
@@ -134,7 +146,7 @@ final class ConnectionMonitor implements LeaderTask {
     }
 
     private void checkChunkservers() throws IOException {
-        int port = virtualIp.ports().chunkservers();
+        int port = endpoint.ports().chunkservers();
         chunkservers.check(established.stream().anyMatch(each -> each.port() == port), BootClock.nanos());
     }
 
@@ -143,8 +155,8 @@ final class ConnectionMonitor implements LeaderTask {
      * would happen by itself if the nodes have a separate network, because they still reach this node over it.
      */
     private void reportIsolation() throws IOException {
-        Optional<String> secondary = virtualIp.secondaryLinkProblem();
-        Optional<String> reason = virtualIp.linkProblem().or(() -> secondary).or(cluster.network()::isolationReason);
+        Optional<String> secondary = links.secondaryLinkProblem();
+        Optional<String> reason = links.linkProblem().or(() -> secondary).or(cluster.network()::isolationReason);
         long now = BootClock.nanos();
         isolatedSince = reason.flatMap(_ -> isolatedSince.or(() -> Optional.of(now)));
         Duration lasted = Duration.ofNanos(now - isolatedSince.orElse(now));
@@ -162,7 +174,7 @@ final class ConnectionMonitor implements LeaderTask {
     }
 
     private void broadcastNow() throws IOException {
-        established = wasRecovering ? virtualIp.established() : virtualIp.recentlyEstablished();
+        established = wasRecovering ? connections.established() : connections.recentlyEstablished();
         if (established.isEmpty()) {
             return; // mfsmaster may have just died. Keep the last list, which the next leader needs.
         }
@@ -185,7 +197,7 @@ final class ConnectionMonitor implements LeaderTask {
             }
         }
         if (!established.equals(resetsSuppressedTo)) {
-            virtualIp.suppressResetsTo(established);
+            firewall.suppressResetsTo(established);
             resetsSuppressedTo = established;
         }
     }

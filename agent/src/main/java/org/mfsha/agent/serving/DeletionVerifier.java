@@ -15,7 +15,8 @@ import org.mfsha.agent.cluster.DeletionProtocol;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterConnections;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
@@ -42,7 +43,8 @@ final class DeletionVerifier implements LeaderTask {
      */
     private static final int ROUNDS_PER_LISTING = 4;
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
+    private final MasterConnections connections;
     private final DeletionProtocol record;
     private final KnownChunkservers known;
     private final DeletionCheck check;
@@ -62,12 +64,14 @@ final class DeletionVerifier implements LeaderTask {
      * @param closed released when the node stops serving
      */
     DeletionVerifier(
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
+            MasterConnections connections,
             DeletionProtocol record,
             KnownChunkservers known,
             DeletionCheck check,
             CountDownLatch closed) {
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
+        this.connections = connections;
         this.record = record;
         this.known = known;
         this.check = check;
@@ -99,7 +103,7 @@ final class DeletionVerifier implements LeaderTask {
     private void findClosedConnections() {
         long listedAt = BootClock.nanos();
         try {
-            Set<Long> open = virtualIp.chunkserverConnections().stream()
+            Set<Long> open = connections.chunkserverConnections().stream()
                     .map(TcpConnections.Connection::remote)
                     .map(peer -> Deletion.connectionOf(peer.getAddress().getAddress(), peer.getPort()))
                     .collect(Collectors.toSet());
@@ -111,9 +115,9 @@ final class DeletionVerifier implements LeaderTask {
 
     private void poll() {
         long requestedAt = BootClock.nanos();
-        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             ChunkserverList list = master.chunkservers();
-            List<String> sources = virtualIp.chunkserverConnections().stream()
+            List<String> sources = connections.chunkserverConnections().stream()
                     .map(connection -> connection.remote().getAddress().getHostAddress())
                     .toList();
             advance(list, sources, requestedAt);

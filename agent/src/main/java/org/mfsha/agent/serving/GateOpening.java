@@ -101,9 +101,9 @@ public final class GateOpening {
         unblockClients();
         if (!proxied) {
             // Nothing else keeps an early request for a locked chunk from crashing mfsmaster.
-            Thread.sleep(MasterProbe.initialize(virtualIp.clientEndpoint()));
+            Thread.sleep(MasterProbe.initialize(virtualIp.endpoint().clientEndpoint()));
         }
-        virtualIp.announce();
+        virtualIp.announcements().announce();
         phases.endPhase("announce");
         return new Irrevocable(leaderLog, plan.inherited(), plan.idsAreSafe(), plan.mounts());
     }
@@ -142,7 +142,7 @@ public final class GateOpening {
     /** Fails with an unchecked exception if the answer is unknown, because clients may then have been served. */
     private boolean isListening() {
         try {
-            return virtualIp.isListening(standby.pid());
+            return virtualIp.listeners().isListening(standby.pid());
         } catch (IOException e) {
             throw new UncheckedIOException("could not determine whether mfsmaster is listening", e);
         }
@@ -193,7 +193,7 @@ public final class GateOpening {
      */
     private void unblockClients() {
         try {
-            virtualIp.unblockClients();
+            virtualIp.firewall().unblockClients();
         } catch (IOException e) {
             LOG.log(Level.ERROR, "could not remove the firewall rule that blocks clients; it expires automatically", e);
         }

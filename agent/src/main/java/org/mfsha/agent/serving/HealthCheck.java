@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -30,7 +30,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
     private final Supplier<Duration> cpuTime;
     private final HangDetector hangDetector;
     private final Supplier<Duration> hangTimeout;
@@ -68,7 +68,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
      * @param onVersion receives the version of mfsmaster's next changelog entry after each reply
      */
     HealthCheck(
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
             Supplier<Duration> cpuTime,
             Supplier<Duration> hangTimeout,
             int consecutiveFailures,
@@ -76,7 +76,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
             Runnable onRecovered,
             BooleanSupplier repliesHeld,
             LongConsumer onVersion) {
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
         this.cpuTime = cpuTime;
         this.hangDetector = new HangDetector(hangTimeout, consecutiveFailures, BootClock.nanos());
         this.hangTimeout = hangTimeout;
@@ -150,8 +150,8 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
 
     private void reportHang() {
         Duration lasted = hangDetector.timeSinceReply(BootClock.nanos());
-        String description = "mfsmaster has not replied on port "
-                + virtualIp.ports().clients() + " for " + lasted.toMillis() + " ms";
+        String description =
+                "mfsmaster has not replied on port " + endpoint.ports().clients() + " for " + lasted.toMillis() + " ms";
         Optional<Problem> hang = whileHung
                 .onHang(description, lasted)
                 .map(reason -> ProblemId.MASTER_HUNG.local(
@@ -181,7 +181,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
         try {
             if (probe.isEmpty()) {
                 Duration timeout = Collections.min(List.of(hangTimeout.get(), MAX_PROBE_TIMEOUT));
-                probe = Optional.of(virtualIp.probeMaster(timeout));
+                probe = Optional.of(endpoint.probeMaster(timeout));
             }
             probe.get().version();
             hangDetector.recordReply(BootClock.nanos());

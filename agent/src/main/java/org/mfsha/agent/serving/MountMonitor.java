@@ -18,7 +18,7 @@ import org.mfsha.agent.cluster.status.PeerCounts;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.serving.AbsentPeers.Peer;
 import org.mfsha.agent.serving.proxy.Recovery.FormerPeers;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.linux.BootClock;
 import org.mfsha.linux.net.Interposer;
 import org.mfsha.linux.net.TcpConnections;
@@ -40,7 +40,7 @@ final class MountMonitor implements LeaderTask {
     private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
     private final Interposer interposer;
     private final HostNames names;
     private final MountHealth health;
@@ -53,11 +53,11 @@ final class MountMonitor implements LeaderTask {
     /** The sessions that were disconnected in the first list after the takeover. */
     private volatile Optional<Map<Long, Session>> late = Optional.empty();
 
-    MountMonitor(VirtualIp virtualIp, Interposer interposer, FormerPeers former, HostNames names) {
-        this.virtualIp = virtualIp;
+    MountMonitor(MasterEndpoint endpoint, Interposer interposer, FormerPeers former, HostNames names) {
+        this.endpoint = endpoint;
         this.interposer = interposer;
         this.names = names;
-        this.absentPeers = AbsentPeers.of(former, virtualIp, names::of);
+        this.absentPeers = AbsentPeers.of(former, endpoint, names::of);
         this.health = new MountHealth(
                 former.clients().stream()
                         .map(connection -> connection.client().getAddress().getHostAddress())
@@ -72,7 +72,7 @@ final class MountMonitor implements LeaderTask {
 
     @Override
     public Optional<Duration> runRound() {
-        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             SessionList list = master.sessions();
             interval = MIN_INTERVAL.plus(list.pause());
             examine(list.sessions());
@@ -109,10 +109,10 @@ final class MountMonitor implements LeaderTask {
     }
 
     private List<Peer> connectedPeers(List<Session> sessions) throws IOException {
-        var local = (Inet4Address) virtualIp.clientEndpoint().getAddress();
+        Inet4Address local = endpoint.address();
         Stream<Peer> chunkservers =
                 TcpConnections.established(
-                                List.of(local), Set.of(virtualIp.ports().chunkservers()))
+                                List.of(local), Set.of(endpoint.ports().chunkservers()))
                         .stream()
                         .map(connection -> new Peer(
                                 AbsentPeers.CHUNKSERVER,

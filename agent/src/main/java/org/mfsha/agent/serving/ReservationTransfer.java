@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
@@ -34,14 +34,14 @@ public final class ReservationTransfer {
     /** Limits each of reading, fetching and restoring, because all clients wait meanwhile. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-    private final VirtualIp virtualIp;
+    private final MasterFirewall firewall;
     private final Requester network;
     private volatile Offer offer = new Offer(0, AppendReservations.UNKNOWN);
 
     private record Offer(long epoch, AppendReservations reservations) {}
 
-    public ReservationTransfer(VirtualIp virtualIp, Requester network) {
-        this.virtualIp = virtualIp;
+    public ReservationTransfer(MasterFirewall firewall, Requester network) {
+        this.firewall = firewall;
         this.network = network;
     }
 
@@ -54,7 +54,7 @@ public final class ReservationTransfer {
 
             @Override
             public void muteClients() throws IOException {
-                virtualIp.muteClients();
+                firewall.muteClients();
             }
         };
         return new ReservationClient(access, TIMEOUT);

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.status.RevertedChunks;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
@@ -38,7 +38,7 @@ final class RevertedChunkReporter implements LeaderTask {
     private final ActiveMaster serving;
     private final ChangelogTailer tailer;
     private final long firstVersion;
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
     private final TakeoverHistory history;
     private final Set<Long> inodes = new LinkedHashSet<>();
     private long count;
@@ -54,12 +54,12 @@ final class RevertedChunkReporter implements LeaderTask {
             ActiveMaster serving,
             ChangelogTailer tailer,
             long firstVersion,
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
             TakeoverHistory history) {
         this.serving = serving;
         this.tailer = tailer;
         this.firstVersion = firstVersion;
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
         this.history = history;
     }
 
@@ -155,7 +155,7 @@ final class RevertedChunkReporter implements LeaderTask {
     }
 
     private String describe(long inode) {
-        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             return Printable.of(master.path(inode)) + " (inode " + inode + ")";
         } catch (IOException e) {
             return "inode " + inode + " (no path: " + e.getMessage() + ")";

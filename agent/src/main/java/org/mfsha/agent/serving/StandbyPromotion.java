@@ -78,7 +78,7 @@ public final class StandbyPromotion {
             throw new IOException("the standby was replaced during the election: its log ends at version "
                     + standby.nextVersion() + ", but this node was elected with version " + firstVersion);
         }
-        Optional<String> inUse = virtualIp.portsInUse();
+        Optional<String> inUse = virtualIp.listeners().portsInUse();
         if (inUse.isPresent()) {
             // Once the virtual IP is on this host, clients would mistake that program for the master until our
             // mfsmaster fails to bind.

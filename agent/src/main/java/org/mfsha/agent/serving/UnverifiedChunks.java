@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.moosefs.files.Printable;
 import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
 import org.mfsha.moosefs.wire.MasterProbe;
@@ -24,7 +24,7 @@ final class UnverifiedChunks implements LeaderTask {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_NAMED = 2;
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
     private final List<Unverified> unverified;
     private final boolean earlierUnverified;
     private int logged;
@@ -36,9 +36,9 @@ final class UnverifiedChunks implements LeaderTask {
      * @param earlierUnverified whether a recent takeover also had unverified chunk operations, whose chunks may still
      *     be missing
      */
-    UnverifiedChunks(VirtualIp virtualIp, List<Unverified> unverified, boolean earlierUnverified) {
+    UnverifiedChunks(MasterEndpoint endpoint, List<Unverified> unverified, boolean earlierUnverified) {
         this.earlierUnverified = earlierUnverified;
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
         this.unverified = unverified;
     }
 
@@ -55,7 +55,7 @@ final class UnverifiedChunks implements LeaderTask {
 
     /** Returns whether all operations have been logged. */
     private boolean log() {
-        try (MasterProbe master = virtualIp.probeMaster(REQUEST_TIMEOUT)) {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             for (; logged < unverified.size(); logged++) {
                 Unverified next = unverified.get(logged);
                 long inode = next.operation().inode();

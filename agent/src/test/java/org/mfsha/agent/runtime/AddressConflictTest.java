@@ -67,7 +67,7 @@ final class AddressConflictTest {
     private static VirtualIpMonitor monitor(CandidateFixture candidate) {
         return new VirtualIpMonitor(
                 candidate.cluster.members().config().virtualIps(),
-                candidate.virtualIp,
+                candidate.virtualIp.parts(),
                 candidate.launcher::nodeAddress,
                 candidate.cluster,
                 () -> 0,

@@ -174,7 +174,7 @@ final class CandidateFixture implements AutoCloseable {
         var unmanaged = new UnmanagedMaster(config);
         this.replica = new ReplicaController(
                 config,
-                new CandidateHost(store, launcher, virtualIp, knownConnections, unmanaged, new ReplyRecords()),
+                new CandidateHost(store, launcher, virtualIp.parts(), knownConnections, unmanaged, new ReplyRecords()),
                 cluster,
                 List::of);
         this.runner = new ActionRunner(

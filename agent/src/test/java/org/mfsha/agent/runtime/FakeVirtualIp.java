@@ -2,7 +2,6 @@ package org.mfsha.agent.runtime;
 
 import java.io.IOException;
 import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -11,12 +10,21 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.serving.vip.Announcements;
+import org.mfsha.agent.serving.vip.MasterConnections;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterFirewall;
+import org.mfsha.agent.serving.vip.MasterListeners;
+import org.mfsha.agent.serving.vip.SourceAddress;
+import org.mfsha.agent.serving.vip.StandbyPorts;
 import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.VirtualIpLinks;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /** A virtual IP that only records the calls. It does not provide the recovery proxy. Thread-safe. */
-final class FakeVirtualIp implements VirtualIp {
+final class FakeVirtualIp
+        implements MasterListeners, MasterConnections, MasterFirewall, Announcements, VirtualIpLinks, StandbyPorts {
     /** Whether an mfsmaster on another host listens at the virtual IP. */
     volatile boolean acceptsClients;
 
@@ -27,11 +35,19 @@ final class FakeVirtualIp implements VirtualIp {
     volatile List<ClientConnection> established = List.of();
 
     private final CallLog calls;
-    private final MasterPorts ports;
+    private final MasterEndpoint endpoint;
 
     FakeVirtualIp(CallLog calls, MasterPorts ports) {
         this.calls = calls;
-        this.ports = ports;
+        this.endpoint = new MasterEndpoint(Inet4Address.ofLiteral("127.0.0.1"), ports);
+    }
+
+    /** Returns a virtual IP whose parts are all implemented by this fake. */
+    VirtualIp parts() {
+        return new VirtualIp(
+                endpoint, this, this, this, this, this, this, new SourceAddress(List.of(), endpoint), () -> {
+                    throw new UnsupportedOperationException();
+                });
     }
 
     @Override
@@ -42,16 +58,6 @@ final class FakeVirtualIp implements VirtualIp {
     @Override
     public Optional<String> secondaryLinkProblem() {
         return Optional.empty();
-    }
-
-    @Override
-    public MasterPorts ports() {
-        return ports;
-    }
-
-    @Override
-    public InetSocketAddress clientEndpoint() {
-        return new InetSocketAddress(InetAddress.getLoopbackAddress(), ports.clients());
     }
 
     @Override
@@ -177,11 +183,6 @@ final class FakeVirtualIp implements VirtualIp {
     }
 
     @Override
-    public void close() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
     public void allowMetaloggers(List<Subnet> sources) {}
 
     @Override
@@ -199,9 +200,6 @@ final class FakeVirtualIp implements VirtualIp {
         }
         return true;
     }
-
-    @Override
-    public void preferOwnAddress() {}
 
     @Override
     public void refuseChunkservers(List<Inet4Address> addresses) {}

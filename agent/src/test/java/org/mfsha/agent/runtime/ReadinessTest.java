@@ -325,7 +325,8 @@ final class ReadinessTest {
         node.virtualIp.canListConnections = false;
         node.cluster.view().set(Views.leading(LeaderStage.SERVING));
         var found = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m2", "", ""));
-        monitor.watch(new ClientPathMonitor(node.cluster, node.virtualIp));
+        monitor.watch(
+                new ClientPathMonitor(node.cluster, node.virtualIp.parts().endpoint(), node.virtualIp, node.virtualIp));
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
             PeerStatuses.report(node.cluster.health(), "m1", NodeReport.of(found));

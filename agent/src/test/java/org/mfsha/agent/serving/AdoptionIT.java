@@ -24,6 +24,8 @@ import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.PrivateHost;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterListeners;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
@@ -100,7 +102,7 @@ final class AdoptionIT {
             SyncReplication.prepareTakeover(Mode.OFF, standby.master().interposer());
             open(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.NONE)
                     .prepare(standby, FIRST, new Lease(lease()), host.store().leaderLog(1), false, new PhaseTimer())));
-            virtualIp.stopAnnouncing();
+            virtualIp.announcements().stopAnnouncing();
 
             unmanaged.awaitExit(TIMEOUT);
             assertServes(MasterPorts.DEFAULT.clients());
@@ -110,15 +112,15 @@ final class AdoptionIT {
 
     @Test
     void waitsForExitOfUnmanagedMasterIfKernelCannotCloseItsSockets() throws Exception {
-        VirtualIp real = virtualIp;
+        MasterListeners real = virtualIp.listeners();
         InvocationHandler withoutSockDestroy = (_, method, arguments) -> {
             if (method.getName().equals("freePorts")) {
                 throw new IOException("the kernel lacks CONFIG_INET_DIAG_DESTROY");
             }
             return method.invoke(real, arguments);
         };
-        virtualIp = (VirtualIp) Proxy.newProxyInstance(
-                VirtualIp.class.getClassLoader(), new Class<?>[] {VirtualIp.class}, withoutSockDestroy);
+        replaceParts(virtualIp.endpoint(), (MasterListeners) Proxy.newProxyInstance(
+                MasterListeners.class.getClassLoader(), new Class<?>[] {MasterListeners.class}, withoutSockDestroy));
 
         assertStandbyReplacesUnmanagedMaster();
     }
@@ -137,11 +139,9 @@ final class AdoptionIT {
 
     @Test
     void unmanagedMasterKeepsServingIfItListensOnOtherPortsThanConfigured() throws Exception {
-        VirtualIp real = virtualIp;
-        InvocationHandler withOtherPorts = (_, method, arguments) ->
-                method.getName().equals("ports") ? new MasterPorts(9419, 9420, 9521) : method.invoke(real, arguments);
-        virtualIp = (VirtualIp) Proxy.newProxyInstance(
-                VirtualIp.class.getClassLoader(), new Class<?>[] {VirtualIp.class}, withOtherPorts);
+        replaceParts(
+                new MasterEndpoint(virtualIp.endpoint().address(), new MasterPorts(9419, 9420, 9521)),
+                virtualIp.listeners());
 
         host.run(() -> {
             assertThatThrownBy(() -> adopt(lease()))
@@ -179,6 +179,19 @@ final class AdoptionIT {
         try (MasterProbe probe = MasterProbe.connect(clients, TIMEOUT)) {
             assertThat(probe.version().toString()).isNotEmpty();
         }
+    }
+
+    private void replaceParts(MasterEndpoint endpoint, MasterListeners listeners) {
+        virtualIp = new VirtualIp(
+                endpoint,
+                listeners,
+                virtualIp.connections(),
+                virtualIp.firewall(),
+                virtualIp.announcements(),
+                virtualIp.links(),
+                virtualIp.standbyPorts(),
+                virtualIp.sourceAddress(),
+                virtualIp.cleanup());
     }
 
     private boolean hasVirtualIp() throws IOException {

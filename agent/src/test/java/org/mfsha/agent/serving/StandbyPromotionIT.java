@@ -120,7 +120,7 @@ final class StandbyPromotionIT {
                             host.store().leaderLog(8),
                             false,
                             timer)));
-            virtualIp.stopAnnouncing();
+            virtualIp.announcements().stopAnnouncing();
 
             assertThat(timer.phases())
                     .filteredOn(phase -> phase.name().equals("open-gate-to-listening"))
@@ -398,7 +398,7 @@ final class StandbyPromotionIT {
                         false,
                         timer)));
         // Repeated announcements would be sent from a thread outside the namespace.
-        virtualIp.stopAnnouncing();
+        virtualIp.announcements().stopAnnouncing();
         return timer;
     }
 

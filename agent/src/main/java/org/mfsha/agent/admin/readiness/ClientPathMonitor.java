@@ -24,7 +24,9 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterConnections;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.StandbyPorts;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
@@ -45,14 +47,19 @@ public final class ClientPathMonitor {
     private static final Duration FIRST_PROBE_DELAY = Duration.ofSeconds(2);
 
     private final Cluster cluster;
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint master;
+    private final MasterConnections connections;
+    private final StandbyPorts standbyPorts;
     private final String self;
     private final PathFindings findings;
     private Optional<NodeId> leader = Optional.empty();
 
-    public ClientPathMonitor(Cluster cluster, VirtualIp virtualIp) {
+    public ClientPathMonitor(
+            Cluster cluster, MasterEndpoint master, MasterConnections connections, StandbyPorts standbyPorts) {
         this.cluster = cluster;
-        this.virtualIp = virtualIp;
+        this.master = master;
+        this.connections = connections;
+        this.standbyPorts = standbyPorts;
         this.self = cluster.members().cluster().self().name();
         this.findings = new PathFindings(self);
     }
@@ -102,7 +109,7 @@ public final class ClientPathMonitor {
         List<Node> standbys = config().cluster().candidates().stream()
                 .filter(node -> !node.name().equals(self) && reports.containsKey(node.name()))
                 .toList();
-        if (virtualIp.isOverloaded()) {
+        if (connections.isOverloaded()) {
             findings.onOverloaded(BootClock.nanos());
         }
         for (Node standby : standbys) {
@@ -128,7 +135,7 @@ public final class ClientPathMonitor {
      * fault.
      */
     private boolean isConfirmedLocally() throws IOException {
-        try (MasterProbe probe = virtualIp.probeMaster(LeaderProbe.QUERY_TIMEOUT)) {
+        try (MasterProbe probe = master.probeMaster(LeaderProbe.QUERY_TIMEOUT)) {
             try {
                 probe.version();
             } catch (SocketTimeoutException _) {
@@ -138,8 +145,8 @@ public final class ClientPathMonitor {
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "mfsmaster is also unreachable from its own host: {0}", e.getMessage());
         }
-        for (InetSocketAddress endpoint : LeaderProbe.endpoints(config(), virtualIp.ports())) {
-            if (!virtualIp.servesOtherHosts(endpoint)) {
+        for (InetSocketAddress endpoint : LeaderProbe.endpoints(config(), master.ports())) {
+            if (!connections.servesOtherHosts(endpoint)) {
                 return true;
             }
         }
@@ -166,7 +173,7 @@ public final class ClientPathMonitor {
                 cluster.network().open(new NodeId(standby.name()), Requests.PROBE_CLIENT_PATH, Requests.EMPTY)) {
             ready.next();
             Optional<Problem> failure = ClientPathProbe.probe(
-                    virtualIp.clientEndpoint().getAddress(),
+                    master.clientEndpoint().getAddress(),
                     addressOf(config().cluster().self()),
                     address.get(),
                     probedPorts());
@@ -204,7 +211,7 @@ public final class ClientPathMonitor {
     }
 
     private List<Integer> probedPorts() {
-        return List.of(virtualIp.ports().clients(), virtualIp.ports().chunkservers());
+        return List.of(master.ports().clients(), master.ports().chunkservers());
     }
 
     /** Handles the leader's {@link Requests#PROBE_CLIENT_PATH}. */
@@ -215,11 +222,11 @@ public final class ClientPathMonitor {
         try {
             // A masquerading leader connects from its primary address, which may be the virtual IP.
             ClientPathProbe.respond(
-                    virtualIp,
+                    standbyPorts,
                     address,
                     probedPorts(),
                     source -> nodes.hasNodeAt(source)
-                            || source.equals(virtualIp.clientEndpoint().getAddress()),
+                            || source.equals(master.clientEndpoint().getAddress()),
                     replies);
         } catch (SocketException | SocketTimeoutException | ClosedChannelException e) {
             // The leader reports a lasting failure. A short one is normal around a takeover.

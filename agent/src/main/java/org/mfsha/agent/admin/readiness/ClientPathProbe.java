@@ -19,7 +19,7 @@ import org.mfsha.agent.cluster.requests.ReplyWriter;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.StandbyPorts;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.net.FirewallProbe;
 
@@ -50,7 +50,7 @@ public final class ClientPathProbe {
      * @throws IOException if a port is in use, or the leader does not connect
      */
     static void respond(
-            VirtualIp virtualIp,
+            StandbyPorts standbyPorts,
             InetAddress address,
             List<Integer> ports,
             Predicate<InetAddress> isNode,
@@ -59,7 +59,7 @@ public final class ClientPathProbe {
         List<ServerSocket> listeners = new ArrayList<>();
         try {
             for (int port : ports) {
-                listeners.add(virtualIp.listenForTest(new InetSocketAddress(address, port)));
+                listeners.add(standbyPorts.listenForTest(new InetSocketAddress(address, port)));
             }
             ready.send(Requests.EMPTY);
             for (ServerSocket listener : listeners) {
@@ -68,7 +68,7 @@ public final class ClientPathProbe {
                     for (int size : List.of(1, LARGE_BYTES)) {
                         socket.getOutputStream().write(read(socket.getInputStream(), size));
                     }
-                    socket.getOutputStream().write(virtualIp.isFiltered(listener.getLocalPort()) ? 1 : 0);
+                    socket.getOutputStream().write(standbyPorts.isFiltered(listener.getLocalPort()) ? 1 : 0);
                 }
             }
         } finally {

@@ -34,7 +34,9 @@ import org.mfsha.agent.cluster.status.RecoveryStatus.Phase;
 import org.mfsha.agent.cluster.status.ResendOutcome;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterConnections;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterFirewall;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
@@ -129,7 +131,9 @@ public final class Recovery implements AutoCloseable {
 
     private record Running(long startedAt, RegistrationMonitor monitor, Optional<ProxyLoop> loop) {}
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
+    private final MasterConnections connections;
+    private final MasterFirewall firewall;
     private final Interposer interposer;
     private final Registration.Expectation expectation;
     private final Pacing pacing;
@@ -147,13 +151,17 @@ public final class Recovery implements AutoCloseable {
     private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
 
     private Recovery(
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
+            MasterConnections connections,
+            MasterFirewall firewall,
             Interposer interposer,
             FormerPeers formerPeers,
             KnownChunkservers chunkservers,
             Pacing pacing,
             Config config) {
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
+        this.connections = connections;
+        this.firewall = firewall;
         this.interposer = interposer;
         this.formerPeers = formerPeers;
         this.chunkservers = chunkservers;
@@ -169,10 +177,17 @@ public final class Recovery implements AutoCloseable {
 
     /** Makes the interposer lend the sockets of the clients. Their requests wait until {@link #start}. */
     public static Recovery prepare(
-            VirtualIp virtualIp, FormerPeers formerPeers, Cluster cluster, Interposer interposer, Config config) {
+            MasterEndpoint endpoint,
+            MasterConnections connections,
+            MasterFirewall firewall,
+            FormerPeers formerPeers,
+            Cluster cluster,
+            Interposer interposer,
+            Config config) {
         var pacing = new Pacing(
                 interposer::startRegistrationTurn, formerPeers.chunkservers().size());
-        var recovery = new Recovery(virtualIp, interposer, formerPeers, cluster.chunkservers(), pacing, config);
+        var recovery = new Recovery(
+                endpoint, connections, firewall, interposer, formerPeers, cluster.chunkservers(), pacing, config);
         recovery.loans = recovery.startLending();
         if (recovery.isProxying()
                 && formerPeers.awaitedChunkservers().size()
@@ -227,7 +242,7 @@ public final class Recovery implements AutoCloseable {
         notCarriedOver = previous.notCarriedOver();
         appendsPreserved = previous.appendsPreserved();
         var policy = new RecoveryPolicy(previous, now);
-        var monitor = new RegistrationMonitor(virtualIp, expectation, jobs, chunkservers, closed);
+        var monitor = new RegistrationMonitor(endpoint, expectation, jobs, chunkservers, closed);
         Optional<ProxyLoop> loop = loans.flatMap(channel -> createLoop(channel, policy, monitor));
         var current = new Running(now, monitor, loop);
         running = Optional.of(current);
@@ -237,17 +252,18 @@ public final class Recovery implements AutoCloseable {
 
     private Optional<ProxyLoop> createLoop(LoanChannel channel, RecoveryPolicy policy, RegistrationMonitor monitor) {
         try {
-            var host = new LocalHost(virtualIp, monitor);
+            var host = new LocalHost(connections, firewall, monitor);
             return Optional.of(new ProxyLoop(interposer, channel, policy, pacing, host, formerAddresses()));
         } catch (IOException e) {
             proxyFailed(e);
-            virtualIp.revealClientCloses();
+            firewall.revealClientCloses();
             closeLoans();
             return Optional.empty();
         }
     }
 
-    private record LocalHost(VirtualIp virtualIp, RegistrationMonitor monitor) implements ProxyLoop.Host {
+    private record LocalHost(MasterConnections connections, MasterFirewall firewall, RegistrationMonitor monitor)
+            implements ProxyLoop.Host {
         @Override
         public Registration.Progress registration() {
             return monitor.progress();
@@ -256,7 +272,7 @@ public final class Recovery implements AutoCloseable {
         @Override
         public boolean isOverloaded() {
             try {
-                return virtualIp.isOverloaded();
+                return connections.isOverloaded();
             } catch (IOException e) {
                 LOG.log(Level.DEBUG, "could not read mfsmaster's backlog: {0}", e.getMessage());
                 return false;
@@ -265,13 +281,13 @@ public final class Recovery implements AutoCloseable {
 
         @Override
         public void revealCloses() {
-            virtualIp.revealClientCloses();
+            firewall.revealClientCloses();
         }
     }
 
     /** Returns nothing at a large site, where the list may lack the newest mounts. */
     private List<InetAddress> formerAddresses() {
-        return formerPeers.clients().size() >= VirtualIp.LISTED_PER_SECOND
+        return formerPeers.clients().size() >= MasterConnections.LISTED_PER_SECOND
                 ? List.of()
                 : formerPeers.clients().stream()
                         .map(former -> former.client().getAddress())
@@ -281,7 +297,7 @@ public final class Recovery implements AutoCloseable {
     private void runProxy(ChunkJobs jobs, Optional<ProxyLoop> loop) throws InterruptedException {
         jobs.beforeClients();
         if (loop.isPresent()) {
-            Duration unsafe = MasterProbe.initialize(virtualIp.clientEndpoint());
+            Duration unsafe = MasterProbe.initialize(endpoint.clientEndpoint());
             var _ = closed.await(unsafe.toNanos(), TimeUnit.NANOSECONDS);
             try {
                 loop.get().run();
@@ -347,7 +363,7 @@ public final class Recovery implements AutoCloseable {
         List<Long> inodes = risks.inodes();
         Map<Long, String> paths = new HashMap<>();
         if (!inodes.isEmpty() && closed.getCount() > 0) {
-            try (MasterProbe probe = virtualIp.probeMaster(QUERY_TIMEOUT)) {
+            try (MasterProbe probe = endpoint.probeMaster(QUERY_TIMEOUT)) {
                 for (long inode : inodes) {
                     paths.put(inode, Printable.of(probe.path(inode)));
                 }

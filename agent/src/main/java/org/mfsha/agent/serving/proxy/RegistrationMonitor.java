@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.recovery.registration.Registration;
@@ -40,7 +40,7 @@ final class RegistrationMonitor {
 
     private static final long INTERVAL_MILLIS = 100;
 
-    private final VirtualIp virtualIp;
+    private final MasterEndpoint endpoint;
     private final Registration.Expectation expectation;
     private final Recovery.ChunkJobs jobs;
     private final KnownChunkservers known;
@@ -61,12 +61,12 @@ final class RegistrationMonitor {
      * @param closed released when the node stops serving
      */
     RegistrationMonitor(
-            VirtualIp virtualIp,
+            MasterEndpoint endpoint,
             Registration.Expectation expectation,
             Recovery.ChunkJobs jobs,
             KnownChunkservers known,
             CountDownLatch closed) {
-        this.virtualIp = virtualIp;
+        this.endpoint = endpoint;
         this.expectation = expectation;
         this.jobs = jobs;
         this.known = known;
@@ -132,7 +132,7 @@ final class RegistrationMonitor {
     private void sample(Registration registration) {
         try {
             if (probe.isEmpty()) {
-                probe = Optional.of(virtualIp.probeMaster(REQUEST_TIMEOUT));
+                probe = Optional.of(endpoint.probeMaster(REQUEST_TIMEOUT));
                 masterVersion = Optional.of(probe.get().version());
             }
             ChunkserverList chunkservers = probe.get().chunkservers();

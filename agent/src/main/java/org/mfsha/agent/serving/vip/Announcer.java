@@ -28,8 +28,8 @@ import org.mfsha.linux.net.TcpTickle;
 import org.mfsha.moosefs.wire.MooseConstants;
 
 /**
- * Sends and repeats the gratuitous ARPs and the tickles for the {@link VirtualIp}. At most one series of repetitions
- * runs at a time. Thread-safe.
+ * Sends and repeats the gratuitous ARPs and the tickles for the {@link Announcements}. At most one series of
+ * repetitions runs at a time. Thread-safe.
  */
 final class Announcer {
     private static final Logger LOG = System.getLogger(Announcer.class.getName());
@@ -80,7 +80,7 @@ final class Announcer {
         this.knownConnections = knownConnections;
     }
 
-    /** Implements {@link VirtualIp#announce}. */
+    /** Implements {@link Announcements#announce}. */
     void announce(Set<ClientConnection> established) {
         CountDownLatch cancelled = replaceTask();
         try {
@@ -121,7 +121,7 @@ final class Announcer {
         return announcing && isAssignedLocally();
     }
 
-    /** Implements {@link VirtualIp#announceAgain}. */
+    /** Implements {@link Announcements#announceAgain}. */
     void announceAgain(Set<ClientConnection> established) throws IOException {
         List<ClientConnection> batch = lateBatch(tickled, established, lateRounds.getAndIncrement());
         if (isAnnouncing()) { // The address may have moved while the caller listed the connections.
@@ -216,7 +216,7 @@ final class Announcer {
         }
     }
 
-    /** Implements {@link VirtualIp#defend}. */
+    /** Implements {@link Announcements#defend}. */
     boolean defend() throws IOException {
         if (!isAssignedLocally()) {
             return false;

@@ -123,7 +123,7 @@ public final class VirtualIpMonitor {
      */
     public void check(CountDownLatch stopped) throws InterruptedException {
         try {
-            virtualIp.restoreRules();
+            virtualIp.firewall().restoreRules();
         } catch (IOException e) {
             LOG.log(Level.WARNING, "could not check the firewall rules: {0}", e.getMessage());
         }
@@ -147,7 +147,9 @@ public final class VirtualIpMonitor {
             }
             conflictingHost = confirmed;
             // On the leader, the ports are used by its own mfsmaster.
-            portsInUse = isAssigned() || unmanagedMaster.getAsBoolean() ? Optional.empty() : virtualIp.portsInUse();
+            portsInUse = isAssigned() || unmanagedMaster.getAsBoolean()
+                    ? Optional.empty()
+                    : virtualIp.listeners().portsInUse();
         } catch (IOException e) {
             initialCheckDone = true; // A failed check does not prevent this node from becoming the leader.
             LOG.log(Level.WARNING, "could not check which host uses the virtual IP: {0}", e.getMessage());
@@ -159,7 +161,7 @@ public final class VirtualIpMonitor {
         for (VirtualIpConfig each : configs) {
             // A probe fails on an interface that is down, which is reported separately.
             if (each.equals(config) || secondaryLinkProblem.isEmpty()) {
-                Optional<String> owner = virtualIp.probeOwner(each, PROBE_TIMEOUT);
+                Optional<String> owner = virtualIp.links().probeOwner(each, PROBE_TIMEOUT);
                 if (each.equals(config)) {
                     plainMasterNode = owner.flatMap(this::nodeWith).filter(this::servesWithoutAgent);
                 }
@@ -189,7 +191,8 @@ public final class VirtualIpMonitor {
                     checkLink();
                     continue;
                 }
-                Optional<String> claimant = foreignClaimant(virtualIp.nextClaim(Duration.ofNanos(remainingNanos)));
+                Optional<String> claimant =
+                        foreignClaimant(virtualIp.links().nextClaim(Duration.ofNanos(remainingNanos)));
                 if (claimant.isPresent()) {
                     if (defend(stopped)) {
                         LOG.log(
@@ -208,10 +211,10 @@ public final class VirtualIpMonitor {
     }
 
     private void checkLink() throws IOException {
-        secondaryLinkProblem = virtualIp.secondaryLinkProblem();
+        secondaryLinkProblem = virtualIp.links().secondaryLinkProblem();
         Inet4Address local = nodeAddress.get();
         if (Host.local().hasAddress(local)) {
-            linkProblem = virtualIp.linkProblem();
+            linkProblem = virtualIp.links().linkProblem();
         } else { // The node may still be reachable through another network.
             linkProblem = Optional.of("the node's host does not have the configured address " + local.getHostAddress()
                     + ": restore the address");
@@ -226,7 +229,7 @@ public final class VirtualIpMonitor {
                 return false;
             }
         }
-        return virtualIp.defend();
+        return virtualIp.announcements().defend();
     }
 
     /** Returns whether the current lease was requested at or after the given time ({@code CLOCK_BOOTTIME}). */
@@ -252,7 +255,7 @@ public final class VirtualIpMonitor {
      * both killed.
      */
     private boolean servesWithoutAgent(String node) {
-        return isSilentWithoutLeader(node) && virtualIp.acceptsClients();
+        return isSilentWithoutLeader(node) && virtualIp.links().acceptsClients();
     }
 
     /**
@@ -325,7 +328,10 @@ public final class VirtualIpMonitor {
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);
         Reason.PORTS_DIFFER.addTo(
-                found, peers.latestLeader().flatMap(leader -> portMismatch(leader, virtualIp.ports())));
+                found,
+                peers.latestLeader()
+                        .flatMap(leader ->
+                                portMismatch(leader, virtualIp.endpoint().ports())));
         Reason.ADDRESS_UNCHECKED.addTo(found, pendingCheckBlocker());
         return found;
     }

@@ -2,5 +2,8 @@
  * Manages the virtual IP as clients see it: announces it after a takeover, makes clients reconnect, detects other hosts
  * that claim it, and blocks traffic with nftables during transitions. The guard adds the address to the network
  * interface and removes it (see the {@code master} package).
+ *
+ * <p>{@link org.mfsha.agent.serving.vip.VirtualIp} lists the parts. Each part that uses the kernel is an interface, so
+ * that tests can replace it, and a class named {@code Host...} implements it.
  */
 package org.mfsha.agent.serving.vip;

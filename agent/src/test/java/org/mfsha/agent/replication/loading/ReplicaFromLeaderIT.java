@@ -87,7 +87,7 @@ final class ReplicaFromLeaderIT {
             opened.add(virtualIp);
             opened.add(Promotions.complete(new StandbyPromotion(virtualIp, TIMEOUT, LostTail.UNACKNOWLEDGED)
                     .prepare(standby, FIRST, new LongLease(), host.store().leaderLog(7), false, new PhaseTimer())));
-            virtualIp.stopAnnouncing();
+            virtualIp.announcements().stopAnnouncing();
         });
     }
 

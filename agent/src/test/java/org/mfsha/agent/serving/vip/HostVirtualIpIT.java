@@ -65,12 +65,13 @@ final class HostVirtualIpIT {
         host.run(() -> {
             String before = shell(LIST_ALL);
             VirtualIp virtualIp = open(host.virtualIp());
-            virtualIp.listenForTest(OWN_ADDRESS).close();
+            virtualIp.standbyPorts().listenForTest(OWN_ADDRESS).close();
             assertThat(shell("ip rule")).contains("sport 510");
 
             virtualIp.close();
 
-            assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS)).isInstanceOf(BindException.class);
+            assertThatThrownBy(() -> virtualIp.standbyPorts().listenForTest(OWN_ADDRESS))
+                    .isInstanceOf(BindException.class);
             assertThat(shell(LIST_ALL)).isEqualTo(before);
         });
     }
@@ -79,13 +80,14 @@ final class HostVirtualIpIT {
     void reservationEndsATestOfTheClientPort() throws Exception {
         host.run(() -> {
             try (VirtualIp virtualIp = openTwo();
-                    ServerSocket test = virtualIp.listenForTest(OWN_ADDRESS)) {
-                assertThat(virtualIp.portsInUse()).isEmpty();
+                    ServerSocket test = virtualIp.standbyPorts().listenForTest(OWN_ADDRESS)) {
+                assertThat(virtualIp.listeners().portsInUse()).isEmpty();
 
-                virtualIp.reserveClientPort();
+                virtualIp.standbyPorts().reserveClientPort();
 
                 assertThat(test.isClosed()).isTrue();
-                assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS)).isInstanceOf(BindException.class);
+                assertThatThrownBy(() -> virtualIp.standbyPorts().listenForTest(OWN_ADDRESS))
+                        .isInstanceOf(BindException.class);
             }
         });
     }
@@ -94,18 +96,18 @@ final class HostVirtualIpIT {
     void otherAddressesAreRefusedForAsLongAsTheMasterListensOnThem() throws Exception {
         host.run(() -> {
             try (VirtualIp virtualIp = openTwo()) {
-                virtualIp.reserveClientPort();
-                virtualIp.prepareTakeover();
-                virtualIp.applyNonBlockingRules();
+                virtualIp.standbyPorts().reserveClientPort();
+                virtualIp.firewall().prepareTakeover();
+                virtualIp.firewall().applyNonBlockingRules();
                 try (var _ = new ServerSocket(9421)) {
-                    virtualIp.releaseClientPort();
-                    virtualIp.suppressResetsTo(List.of());
+                    virtualIp.standbyPorts().releaseClientPort();
+                    virtualIp.firewall().suppressResetsTo(List.of());
 
-                    assertThatThrownBy(() -> virtualIp.listenForTest(OWN_ADDRESS))
+                    assertThatThrownBy(() -> virtualIp.standbyPorts().listenForTest(OWN_ADDRESS))
                             .isInstanceOf(BindException.class);
                     assertThatThrownBy(HostVirtualIpIT::connect).isInstanceOf(ConnectException.class);
                 }
-                try (var _ = virtualIp.listenForTest(OWN_ADDRESS)) {
+                try (var _ = virtualIp.standbyPorts().listenForTest(OWN_ADDRESS)) {
                     connect();
                 }
             }
@@ -122,13 +124,13 @@ final class HostVirtualIpIT {
             shell("ip address add" + address);
             try (VirtualIp virtualIp = open(host.virtualIp())) {
                 assertThat(ticklesAgain(virtualIp)).isFalse();
-                virtualIp.announce();
+                virtualIp.announcements().announce();
                 known.replace(2, List.of(), Duration.ZERO);
                 assertThat(ticklesAgain(virtualIp)).isTrue();
                 shell("ip address del" + address);
                 assertThat(ticklesAgain(virtualIp)).isFalse();
                 shell("ip address add" + address);
-                virtualIp.stopAnnouncing();
+                virtualIp.announcements().stopAnnouncing();
                 assertThat(ticklesAgain(virtualIp)).isFalse();
             }
         });
@@ -136,7 +138,7 @@ final class HostVirtualIpIT {
 
     private static boolean ticklesAgain(VirtualIp virtualIp) throws IOException {
         String before = shell("nft list table ip count");
-        virtualIp.announceAgain();
+        virtualIp.announcements().announceAgain();
         return !shell("nft list table ip count").equals(before);
     }
 
