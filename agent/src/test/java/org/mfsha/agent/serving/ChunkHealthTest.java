@@ -1,6 +1,7 @@
 package org.mfsha.agent.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.agent.serving.TestChunkservers.server;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -15,8 +16,6 @@ import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkProgress;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
-import org.mfsha.moosefs.wire.ChunkserverList.Disks;
-import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.StorageClasses;
 import org.mfsha.moosefs.wire.StorageClasses.Rule;
 import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
@@ -31,17 +30,6 @@ final class ChunkHealthTest {
     private long missing;
     private boolean sawThemVanish = true;
     private long now;
-
-    private static Chunkserver server(int host, int port, boolean connected) {
-        return new Chunkserver(
-                "10.0.0." + host,
-                port,
-                new MooseVersion(4, 59, 2),
-                connected,
-                false,
-                connected ? Disks.REGULAR : Disks.NONE,
-                1 << (host - 1));
-    }
 
     private void connectM3(boolean connected) {
         servers.set(2, server(3, 9422, connected));

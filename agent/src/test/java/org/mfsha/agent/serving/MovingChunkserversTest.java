@@ -1,6 +1,7 @@
 package org.mfsha.agent.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.agent.serving.TestChunkservers.server;
 
 import java.net.Inet4Address;
 import java.util.List;
@@ -8,8 +9,6 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.moosefs.wire.ChunkserverList;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
-import org.mfsha.moosefs.wire.ChunkserverList.Disks;
-import org.mfsha.moosefs.wire.MooseVersion;
 
 /** The leader is m2, and the virtual IP is 10.0.0.100. */
 final class MovingChunkserversTest {
@@ -18,16 +17,6 @@ final class MovingChunkserversTest {
 
     private final MovingChunkservers moving =
             new MovingChunkservers(List.of(VIRTUAL_IP), "m2", address -> address.replace("10.0.0.", "m"));
-
-    private static Chunkserver server(int host, int port, boolean connected) {
-        return new Chunkserver(
-                "10.0.0." + host,
-                port,
-                new MooseVersion(4, 59, 2),
-                connected,
-                false,
-                connected ? Disks.REGULAR : Disks.NONE);
-    }
 
     private static ChunkserverList list(Chunkserver... servers) {
         return new ChunkserverList(List.of(servers));
