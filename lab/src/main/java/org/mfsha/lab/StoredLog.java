@@ -2,7 +2,6 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.mfsha.moosefs.files.Directories;
 
 /**
  * Describes the log on a candidate's disk, independently of what its agent reports (package {@code agent.storage}).
@@ -33,7 +33,7 @@ public record StoredLog(List<Epoch> epochs, long lastVersion) {
     /** Returns the longest log among the replicas of a host, or empty if it has none. No replica may be in deletion. */
     public static Optional<StoredLog> read(Host host) throws IOException {
         List<StoredLog> logs = new ArrayList<>();
-        for (Path replica : list(host.var("mfsha").resolve("replicas"), "*")) {
+        for (Path replica : Directories.matching(host.var("mfsha").resolve("replicas"), "*")) {
             if (Files.exists(replica.resolve("mfsha.lineage"))
                     && Files.notExists(replica.resolve("mfsha.quarantine"))) {
                 logs.add(read(host, replica));
@@ -46,9 +46,9 @@ public record StoredLog(List<Epoch> epochs, long lastVersion) {
         List<Epoch> epochs = find(EPOCH, replica.resolve("mfsha.lineage")).stream()
                 .map(line -> new Epoch(Long.parseLong(line.group(1)), line.group(2), Long.parseLong(line.group(3))))
                 .toList();
-        List<Path> files = list(replica, "changelog.*.mfs");
+        List<Path> files = new ArrayList<>(Directories.matching(replica, "changelog.*.mfs"));
         if (!epochs.isEmpty() && epochs.getLast().leader().equals(host.name())) {
-            for (Path file : list(host.var("mfsha").resolve("leader-log"), "*.mfs")) {
+            for (Path file : Directories.matching(host.var("mfsha").resolve("leader-log"), "*.mfs")) {
                 var name = LEADER_LOG.matcher(file.getFileName().toString());
                 if (name.lookingAt()
                         && Long.parseLong(name.group(1)) == epochs.getLast().number()) {
@@ -90,15 +90,5 @@ public record StoredLog(List<Epoch> epochs, long lastVersion) {
         return pattern.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
                 .results()
                 .toList();
-    }
-
-    private static List<Path> list(Path directory, String glob) throws IOException {
-        List<Path> files = new ArrayList<>();
-        if (Files.isDirectory(directory)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
-                entries.forEach(files::add);
-            }
-        }
-        return files;
     }
 }

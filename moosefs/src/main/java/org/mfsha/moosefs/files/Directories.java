@@ -24,8 +24,17 @@ public final class Directories {
      * @throws IOException if there are more than {@link #MAX_ENTRIES}, because a longer list could exhaust the heap
      */
     public static List<Path> list(Path directory) throws IOException {
+        return entries(directory, "*");
+    }
+
+    /** Like {@link #list}, for the names that match a glob. Returns no entries if the path is not a directory. */
+    public static List<Path> matching(Path directory, String glob) throws IOException {
+        return Files.isDirectory(directory) ? entries(directory, glob) : List.of();
+    }
+
+    private static List<Path> entries(Path directory, String glob) throws IOException {
         List<Path> entries = new ArrayList<>();
-        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
+        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory, glob)) {
             for (Path entry : stream) {
                 if (entries.size() == MAX_ENTRIES) {
                     throw new IOException(directory + " has more than " + MAX_ENTRIES

@@ -22,4 +22,13 @@ final class DirectoriesTest {
 
         assertThatThrownBy(() -> ReplicaDirSource.scan(directory)).hasMessageContaining("more than 50000 entries");
     }
+
+    @Test
+    void findsOnlyMatchingEntriesAndNoneInMissingDirectory(@TempDir Path parent) throws IOException {
+        Path matching = Files.createFile(parent.resolve("a.cfg"));
+        Files.createFile(parent.resolve("a.txt"));
+
+        assertThat(Directories.matching(parent, "*.cfg")).containsExactly(matching);
+        assertThat(Directories.matching(parent.resolve("missing"), "*")).isEmpty();
+    }
 }

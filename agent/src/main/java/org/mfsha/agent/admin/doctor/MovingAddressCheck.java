@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +26,7 @@ import org.mfsha.core.NodeKind;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.config.MasterConfigFile;
+import org.mfsha.moosefs.files.Directories;
 import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
 import org.mfsha.moosefs.wire.MasterProbe;
 
@@ -121,21 +121,11 @@ public record MovingAddressCheck(List<Setting> settings, List<Listeners.Bound> s
     /** MooseFS's unit moosefs-chunkserver@NAME uses /etc/mfs-NAME/mfschunkserver.cfg (systemd/, 4.59.2). */
     private static List<Path> chunkserverFiles(Path masterCfg) throws IOException {
         Path directory = requireNonNull(masterCfg.toAbsolutePath().getParent());
-        List<Path> files = new ArrayList<>(list(directory, CHUNKSERVER + "*.cfg"));
-        for (Path instance : list(directory.resolve("..").normalize(), "mfs-*")) {
+        List<Path> files = new ArrayList<>(Directories.matching(directory, CHUNKSERVER + "*.cfg"));
+        for (Path instance : Directories.matching(directory.resolve("..").normalize(), "mfs-*")) {
             files.add(instance.resolve(CHUNKSERVER + ".cfg"));
         }
         return files.stream().filter(Files::isRegularFile).distinct().sorted().toList();
-    }
-
-    private static List<Path> list(Path directory, String glob) throws IOException {
-        List<Path> found = new ArrayList<>();
-        if (Files.isDirectory(directory)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
-                entries.forEach(found::add);
-            }
-        }
-        return found;
     }
 
     private static List<String> registered(Config config) throws IOException {
