@@ -2,7 +2,10 @@ package org.mfsha.linux;
 
 import java.io.FileInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -41,7 +44,46 @@ public final class Processes {
         }
     }
 
+    /** A program that has exited. Its output and its errors can each be read once. */
+    public static final class Exited {
+        private final Process process;
+
+        private Exited(Process process) {
+            this.process = process;
+        }
+
+        /** Returns whether the exit status is 0. */
+        public boolean succeeded() {
+            return process.exitValue() == 0;
+        }
+
+        /** Returns the standard output, without surrounding white space. */
+        public String output() throws IOException {
+            return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        }
+
+        /** Returns the standard error; empty if it was redirected. */
+        public String errors() throws IOException {
+            return new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     private Processes() {}
+
+    /**
+     * Runs a program whose output fits into a pipe, and waits for its exit.
+     *
+     * @return empty if the program has not exited in time; it is then killed
+     */
+    public static Optional<Exited> run(ProcessBuilder builder, Duration timeout)
+            throws IOException, InterruptedException {
+        Process process = start(builder);
+        if (!process.waitFor(timeout)) {
+            process.destroyForcibly();
+            return Optional.empty();
+        }
+        return Optional.of(new Exited(process));
+    }
 
     /**
      * Like {@link ProcessBuilder#start}.

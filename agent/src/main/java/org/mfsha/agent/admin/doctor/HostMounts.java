@@ -127,15 +127,12 @@ final class HostMounts {
     private static String showDependencies(String directory) throws IOException, InterruptedException {
         List<String> command =
                 List.of("/bin/systemctl", "show", "--property=Before,RequiredBy,BoundBy,RequisiteOf", "--", directory);
-        Process process = Processes.start(
-                new ProcessBuilder(command).directory(new File("/")).redirectError(ProcessBuilder.Redirect.DISCARD));
-        try {
-            if (!process.waitFor(TIMEOUT) || process.exitValue() != 0) {
-                throw new IOException("`" + String.join(" ", command) + "` has failed or does not respond");
-            }
-            return new String(process.getInputStream().readAllBytes(), UTF_8); // Four lines fit into the pipe.
-        } finally {
-            process.destroyForcibly();
-        }
+        var builder =
+                new ProcessBuilder(command).directory(new File("/")).redirectError(ProcessBuilder.Redirect.DISCARD);
+        return Processes.run(builder, TIMEOUT)
+                .filter(Processes.Exited::succeeded)
+                .orElseThrow(
+                        () -> new IOException("`" + String.join(" ", command) + "` has failed or does not respond"))
+                .output();
     }
 }

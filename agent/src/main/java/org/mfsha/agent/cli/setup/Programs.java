@@ -2,7 +2,6 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +36,7 @@ final class Programs {
 
     /** Returns whether a command exits with status 0. */
     static boolean succeeds(String... command) throws IOException, InterruptedException {
-        return finish(command).exitValue() == 0;
+        return finish(command).succeeded();
     }
 
     /** Returns a property of a systemd unit, such as {@code ActiveState}. */
@@ -47,22 +46,17 @@ final class Programs {
 
     /** Runs a command and returns its output, which must fit into a pipe. Fails unless the command succeeds. */
     static String run(String... command) throws IOException, InterruptedException {
-        Process process = finish(command);
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        if (process.exitValue() != 0) {
-            String errors = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-            throw new IOException("`" + String.join(" ", command) + "` failed: " + (errors + output).strip());
+        Processes.Exited program = finish(command);
+        String output = program.output();
+        if (!program.succeeded()) {
+            throw new IOException("`" + String.join(" ", command) + "` failed: " + (program.errors() + output).strip());
         }
         return output;
     }
 
-    private static Process finish(String... command) throws IOException, InterruptedException {
-        Process process = Processes.start(builder(command));
-        if (!process.waitFor(TIMEOUT)) {
-            process.destroyForcibly();
-            throw new IOException(
-                    "`" + String.join(" ", command) + "` did not end within " + TIMEOUT.toMinutes() + " minutes");
-        }
-        return process;
+    private static Processes.Exited finish(String... command) throws IOException, InterruptedException {
+        return Processes.run(builder(command), TIMEOUT)
+                .orElseThrow(() -> new IOException(
+                        "`" + String.join(" ", command) + "` did not end within " + TIMEOUT.toMinutes() + " minutes"));
     }
 }

@@ -2,7 +2,6 @@ package org.mfsha.agent.cli.setup;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -56,14 +55,11 @@ final class RealLeavingHost implements LeavingHost {
     /** Unlike {@link Programs#run}, this shows mfsmaster's messages at once, and waits while it loads the metadata. */
     @Override
     public String run(String... command) throws IOException, InterruptedException {
-        Process process = Processes.start(Programs.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT));
-        if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
-            process.destroyForcibly();
-            throw new IOException(
-                    "`" + String.join(" ", command) + "` failed: fix the cause, and run this command again");
-        }
-        // The output is at most one line, which fits into the pipe.
-        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        return Processes.run(Programs.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT), COMMAND_TIMEOUT)
+                .filter(Processes.Exited::succeeded)
+                .orElseThrow(() -> new IOException(
+                        "`" + String.join(" ", command) + "` failed: fix the cause, and run this command again"))
+                .output();
     }
 
     @Override
