@@ -29,10 +29,14 @@ public final class ReplyRecords {
     private Supplier<byte[]> localMaster = () -> new byte[0];
 
     /** Adds a record or a receipt. Each may arrive more than once. */
-    public synchronized void add(ReplyRecord added) {
+    public void add(ReplyRecord added) {
+        store(added.version(), added.encode(), 0);
+    }
+
+    private synchronized void store(long version, byte[] messages, int offset) {
         int slot = (int) (count++ % CAPACITY);
-        versions[slot] = added.version();
-        System.arraycopy(added.encode(), 0, encoded, slot * ReplyRecord.BYTES, ReplyRecord.BYTES);
+        versions[slot] = version;
+        System.arraycopy(messages, offset, encoded, slot * ReplyRecord.BYTES, ReplyRecord.BYTES);
     }
 
     /**
@@ -42,7 +46,7 @@ public final class ReplyRecords {
      */
     public void addAll(byte[] messages) throws ProtocolException {
         for (int offset = 0; offset + ReplyRecord.BYTES <= messages.length; offset += ReplyRecord.BYTES) {
-            add(ReplyRecord.decode(messages, offset));
+            store(ReplyRecord.decode(messages, offset).version(), messages, offset);
         }
     }
 
