@@ -29,6 +29,11 @@ public final class CurrentView {
         return view;
     }
 
+    /** Returns whether an operator has paused automatic failover. */
+    public boolean isPaused() {
+        return view.pause().isPresent();
+    }
+
     /** Returns the time since the last update. The core updates the view at least four times a second. */
     public long ageMillis() {
         return (BootClock.nanos() - setAtNanos) / 1_000_000;

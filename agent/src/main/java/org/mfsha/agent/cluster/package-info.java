@@ -1,6 +1,6 @@
 /**
- * This node's state of the cluster, and its communication with the other nodes. {@link org.mfsha.agent.cluster.Cluster}
- * bundles these objects for the agent's components.
+ * This node's state of the cluster, and its communication with the other nodes.
+ * {@link org.mfsha.agent.cluster.ClusterState} groups the tables.
  *
  * <p>{@link org.mfsha.agent.cluster.MessageDispatcher} receives all datagrams. It passes election messages to the
  * {@link org.mfsha.agent.cluster.EventQueue}, which the core thread consumes, and stores heartbeats in the

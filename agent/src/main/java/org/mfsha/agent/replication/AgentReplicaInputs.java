@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.config.ClusterConfig;
@@ -29,46 +29,45 @@ final class AgentReplicaInputs implements ReplicaInputs {
     private final ReplicaLifecycle lifecycle;
     private final ReplicaBuilder builder;
     private final UnmanagedMaster unmanagedMaster;
-    private final Cluster cluster;
+    private final PeerTable peers;
+    private final CurrentView view;
 
     AgentReplicaInputs(
             Supplier<Config> config,
             ReplicaLifecycle lifecycle,
             ReplicaBuilder builder,
             UnmanagedMaster unmanagedMaster,
-            Cluster cluster) {
+            PeerTable peers,
+            CurrentView view) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.builder = builder;
         this.unmanagedMaster = unmanagedMaster;
-        this.cluster = cluster;
+        this.peers = peers;
+        this.view = view;
     }
 
     @Override
     public boolean isServing(KnownLeader leader) {
         // A leader reports its log position as soon as it is serving. Before that, it rejects replication.
-        return cluster.peers()
-                .leaderPosition()
+        return peers.leaderPosition()
                 .filter(position -> position.epoch() >= leader.epoch())
                 .isPresent();
     }
 
     @Override
     public boolean hasServed(KnownLeader leader) {
-        return cluster.peers().latestServedEpoch() >= leader.epoch();
+        return peers.latestServedEpoch() >= leader.epoch();
     }
 
     @Override
     public OptionalLong leaderMetadataId() {
-        return cluster.peers().leaderMetadataId().stream()
-                .mapToLong(Long::longValue)
-                .findFirst();
+        return peers.leaderMetadataId().stream().mapToLong(Long::longValue).findFirst();
     }
 
     @Override
     public boolean isStandbyOutdated() {
-        return !cluster.isPaused()
-                && lifecycle.state().ifHot().filter(this::isOld).isPresent();
+        return !view.isPaused() && lifecycle.state().ifHot().filter(this::isOld).isPresent();
     }
 
     private boolean isOld(Standby standby) {
@@ -100,7 +99,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
         return standby.isSuperseded()
                 && standby.lacksInterposer()
                 && config.get().synchronous() == SynchronousStandbys.Mode.STRICT
-                && cluster.peers().leaderPosition().isEmpty();
+                && peers.leaderPosition().isEmpty();
     }
 
     @Override
@@ -136,11 +135,10 @@ final class AgentReplicaInputs implements ReplicaInputs {
     @Override
     public boolean mayCreateMetadata() {
         ClusterConfig nodes = config.get().cluster();
-        List<PeerStatus> others = cluster.peers().reachable();
+        List<PeerStatus> others = peers.reachable();
         boolean allVotersReachable = nodes.peers().stream()
                 .filter(peer -> peer.kind().votes())
-                .allMatch(peer -> cluster.peers()
-                        .of(new NodeId(peer.name()))
+                .allMatch(peer -> peers.of(new NodeId(peer.name()))
                         .filter(PeerTable.LastSeen::isReachable)
                         .isPresent());
         return allVotersReachable

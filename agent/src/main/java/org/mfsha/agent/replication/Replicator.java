@@ -5,7 +5,9 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.ReplicaLog;
@@ -29,7 +31,9 @@ public final class Replicator {
     private final ReplicaLifecycle lifecycle;
     private final LogFetchClient logFetchClient;
     private final UnmanagedMaster unmanagedMaster;
-    private final Cluster cluster;
+    private final Network network;
+    private final PeerTable peers;
+    private final EventQueue events;
     private final AckService ackService;
     private Optional<ReplicationStream> stream = Optional.empty();
     private Optional<CurrentLog> currentLog = Optional.empty();
@@ -48,13 +52,17 @@ public final class Replicator {
             ReplicaLifecycle lifecycle,
             LogFetchClient logFetchClient,
             UnmanagedMaster unmanagedMaster,
-            Cluster cluster) {
+            Network network,
+            PeerTable peers,
+            EventQueue events) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.logFetchClient = logFetchClient;
         this.unmanagedMaster = unmanagedMaster;
-        this.cluster = cluster;
-        this.ackService = new AckService(node -> cluster.network().linksTo(node).all());
+        this.network = network;
+        this.peers = peers;
+        this.events = events;
+        this.ackService = new AckService(node -> network.linksTo(node).all());
     }
 
     /** Starts a stream with the followed leader, or with the unmanaged mfsmaster if no leader is followed. */
@@ -63,7 +71,7 @@ public final class Replicator {
         var listener = new ReplicationStream.Listener() {
             @Override
             public void onAdvanced() {
-                cluster.events().selfChanged();
+                events.selfChanged();
             }
 
             @Override
@@ -76,7 +84,7 @@ public final class Replicator {
                 lifecycle.followedLeader().isPresent()
                         ? ReplicationStream.start(
                                 lifecycle.followedLeader().get(),
-                                cluster.peers()::leaderPosition,
+                                peers::leaderPosition,
                                 log,
                                 ackService.ackSender(),
                                 logFetchClient,
@@ -132,14 +140,13 @@ public final class Replicator {
 
     /** Resolves the currently best address of the leader's metalogger port. */
     FollowedLeader locate(KnownLeader leader) throws IOException {
-        Link link = cluster.network().linkTo(leader.id());
-        int port = cluster.peers()
-                .of(leader.id())
+        Link link = network.linkTo(leader.id());
+        int port = peers.of(leader.id())
                 .map(peer -> peer.status().masterPorts())
                 .orElse(config.get().master().ports())
                 .metaloggers();
         boolean usesSecondaryAddress =
-                !link.equals(cluster.network().linksTo(leader.id()).all().getFirst());
+                !link.equals(network.linksTo(leader.id()).all().getFirst());
         return new FollowedLeader(
                 leader,
                 new Route(

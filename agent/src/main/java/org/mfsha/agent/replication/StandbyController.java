@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.MasterLauncher;
@@ -113,7 +114,10 @@ public final class StandbyController {
             ReplicaThread.Work prepareTakeover,
             EpochUndo epochUndo,
             StandbyReadiness readiness,
-            Cluster cluster) {
+            ClusterState cluster,
+            Network network,
+            EventQueue events,
+            StepDown stepDown) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.thread = thread;
@@ -125,13 +129,15 @@ public final class StandbyController {
         this.unmanagedMaster = host.unmanagedMaster();
         this.epochUndo = epochUndo;
         this.readiness = readiness;
-        this.events = cluster.events();
-        this.stepDown = cluster.stepDown();
+        this.events = events;
+        this.stepDown = stepDown;
         this.sources = new ReplicaSources(unmanagedMaster, builder, cluster.history()::recordLoss);
-        this.inputs = new AgentReplicaInputs(config, lifecycle, builder, unmanagedMaster, cluster);
+        this.inputs =
+                new AgentReplicaInputs(config, lifecycle, builder, unmanagedMaster, cluster.peers(), cluster.view());
         this.preparation = new LogPreparation(lifecycle, thread, store, builder, sources);
         builder.cancelLoadsWhile(buildExecutor::isObsolete);
-        this.replicator = new Replicator(config, lifecycle, logFetchClient, unmanagedMaster, cluster);
+        this.replicator =
+                new Replicator(config, lifecycle, logFetchClient, unmanagedMaster, network, cluster.peers(), events);
     }
 
     /**

@@ -5,11 +5,14 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.backup.archive.ActiveFiles;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.requests.Replies;
 import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.MasterLauncher;
@@ -22,24 +25,33 @@ public final class ChartsSync {
     private static final Logger LOG = System.getLogger(ChartsSync.class.getName());
     private static final long INTERVAL_SECONDS = 60;
 
-    private final Cluster cluster;
+    private final Members members;
+    private final CurrentView currentView;
+    private final Requester requester;
     private final MasterLauncher launcher;
     private final ReplicaController replica;
     private final UnmanagedMaster unmanagedMaster;
 
     /** Creates the task; {@link #run} needs a dedicated thread. */
     public ChartsSync(
-            Cluster cluster, MasterLauncher launcher, ReplicaController replica, UnmanagedMaster unmanagedMaster) {
-        this.cluster = cluster;
+            Members members,
+            CurrentView currentView,
+            Requester requester,
+            MasterLauncher launcher,
+            ReplicaController replica,
+            UnmanagedMaster unmanagedMaster) {
+        this.members = members;
+        this.currentView = currentView;
+        this.requester = requester;
         this.launcher = launcher;
         this.replica = replica;
         this.unmanagedMaster = unmanagedMaster;
     }
 
     /** Runs until the agent fails. */
-    public void run() throws InterruptedException {
+    public void run(CountDownLatch failed) throws InterruptedException {
         Optional<Path> updated = Optional.empty();
-        for (long second = 1; !cluster.failed().await(1, TimeUnit.SECONDS); second++) {
+        for (long second = 1; !failed.await(1, TimeUnit.SECONDS); second++) {
             Optional<Path> current = replica.activeFiles().map(ActiveFiles::replicaDir);
             if (second % INTERVAL_SECONDS == 0 || !current.equals(updated)) {
                 update();
@@ -51,11 +63,11 @@ public final class ChartsSync {
     /** Updates this node's copy, and that of its standby. */
     public void update() {
         Charts charts = launcher.charts();
-        Coordinator.View view = cluster.view().get();
+        Coordinator.View view = currentView.get();
         Optional<Path> directory = replica.activeFiles().map(ActiveFiles::replicaDir);
         try {
             if (unmanagedMaster.hasImportPermit()) {
-                charts.collectFrom(cluster.members().config().master().dataPath());
+                charts.collectFrom(members.config().master().dataPath());
             } else if (view.leading().isEmpty() && view.leader().isPresent()) {
                 fetch(charts, view.leader().get());
             }
@@ -72,7 +84,7 @@ public final class ChartsSync {
 
     private void fetch(Charts charts, NodeId leader) throws IOException {
         var own = new Requests.Version(charts.version());
-        try (Replies<Requests.Version> replies = cluster.network().open(leader, Requests.FETCH_CHARTS, own)) {
+        try (Replies<Requests.Version> replies = requester.open(leader, Requests.FETCH_CHARTS, own)) {
             Requests.Version offered = replies.next();
             if (isNews(offered, own)) {
                 charts.replace(offered.value(), replies.attachment());

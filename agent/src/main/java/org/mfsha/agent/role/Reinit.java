@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.StandbyController;
@@ -23,7 +24,8 @@ public record Reinit(
         ReplicaThread thread,
         StandbyController standbyController,
         ReplicaReport report,
-        Cluster cluster,
+        CurrentView view,
+        PeerTable peers,
         Path archive) {
     /** Starts the build, or only describes it, and returns a message for the operator. */
     public String start(boolean dryRun) throws OperationException, InterruptedException {
@@ -53,11 +55,11 @@ public record Reinit(
     }
 
     private NodeId servingLeader() throws IOException {
-        Optional<NodeId> leader = cluster.view().get().leader();
-        if (leader.isEmpty() || cluster.peers().leaderPosition().isEmpty()) {
+        Optional<NodeId> leader = view.get().leader();
+        if (leader.isEmpty() || peers.leaderPosition().isEmpty()) {
             throw new IOException("no other node is serving as the leader, so this node keeps its replica");
         }
-        if (cluster.isPaused()) {
+        if (view.isPaused()) {
             throw new IOException("no replica is replaced during a pause: `mfsha status` shows when it ends");
         }
         return leader.get();

@@ -16,10 +16,14 @@ import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.requests.RequestHandlers;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.NodeReport.Serving;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.cluster.status.RecoveryStatus;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -45,6 +49,7 @@ import org.mfsha.agent.replication.upkeep.ReloadLimit;
 import org.mfsha.agent.replication.upkeep.SessionListPoller;
 import org.mfsha.agent.serving.AbsentMountsTransfer;
 import org.mfsha.agent.serving.ActiveMaster;
+import org.mfsha.agent.serving.LeaderContext;
 import org.mfsha.agent.serving.ReplayBarrier;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.vip.MasterFirewall;
@@ -95,7 +100,9 @@ public final class ReplicaController
     private final MasterFirewall firewall;
     private final UnmanagedMaster unmanagedMaster;
     private final ReplyRecords replyRecords;
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final EventQueue events;
+    private final CountDownLatch failed;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
@@ -105,12 +112,24 @@ public final class ReplicaController
     private final ReplicaReport report;
 
     /**
+     * Connects the components without starting them.
+     *
+     * @param failed counted down after a fatal error; the process then exits
      * @param hostConditions supplies the conditions, other than those of the replica, that may prevent a takeover
      */
     public ReplicaController(
-            Config config, CandidateHost host, Cluster cluster, Supplier<List<Condition>> hostConditions)
+            Config config,
+            CandidateHost host,
+            ClusterState cluster,
+            Network network,
+            EventQueue events,
+            StepDown stepDown,
+            ProblemRegistry problems,
+            CountDownLatch failed,
+            LeaderContext leaderContext,
+            Supplier<List<Condition>> hostConditions)
             throws IOException {
-        var logFetchClient = new LogFetchClient(cluster.network(), host.replyRecords());
+        var logFetchClient = new LogFetchClient(network, host.replyRecords());
         this.replyRecords = host.replyRecords();
         this.epochUndo = new EpochUndo(host.store());
         this.config = config;
@@ -120,9 +139,11 @@ public final class ReplicaController
         this.firewall = host.virtualIp().firewall();
         this.unmanagedMaster = host.unmanagedMaster();
         this.cluster = cluster;
+        this.events = events;
+        this.failed = failed;
         this.lifecycle = new ReplicaLifecycle(
                 cluster.peers(), ColdStartMarker.open(config.local().dataPath()));
-        this.thread = new ReplicaThread(cluster.failed()::countDown);
+        this.thread = new ReplicaThread(failed::countDown);
         var readiness = new StandbyReadiness(cluster.peers(), () -> {
             List<Condition> found = new ArrayList<>(hostConditions.get());
             Reason.TAKEOVER_FAILED.addTo(found, takeover().blocker());
@@ -141,25 +162,44 @@ public final class ReplicaController
                 () -> takeover().prepareInAdvance(),
                 epochUndo,
                 readiness,
-                cluster);
+                cluster,
+                network,
+                events,
+                stepDown);
         this.leaderController = new LeaderController(
                 lifecycle,
                 thread,
                 standbyController,
                 host.virtualIp().announcements(),
-                new ReservationTransfer(firewall, cluster.network()),
-                cluster.events());
-        this.takeover =
-                new Takeover(() -> this.config, host, cluster, lifecycle, thread, standbyController, leaderController);
-        this.rollback = new Rollback(lifecycle, thread, store, cluster, host.connections());
+                new ReservationTransfer(firewall, network),
+                events);
+        this.takeover = new Takeover(
+                () -> this.config,
+                host,
+                cluster,
+                events,
+                leaderContext,
+                lifecycle,
+                thread,
+                standbyController,
+                leaderController);
+        this.rollback = new Rollback(
+                lifecycle,
+                thread,
+                store,
+                cluster.members(),
+                cluster.view(),
+                cluster.history(),
+                events,
+                host.connections());
         this.report = new ReplicaReport(
                 lifecycle,
                 host,
                 builder,
                 readiness,
                 () -> cluster.view().synchronousNodes().contains(self()));
-        cluster.problems().register(report::standbyProblems);
-        cluster.problems().registerSingle(host.launcher().interposerVerdict()::problem);
+        problems.register(report::standbyProblems);
+        problems.registerSingle(host.launcher().interposerVerdict()::problem);
     }
 
     /** Returns the rate limit that all of this node's checkpoint downloads share. */
@@ -174,7 +214,14 @@ public final class ReplicaController
 
     /** Returns the executor of {@code mfsha reinit}. */
     public Reinit reinit() {
-        return new Reinit(lifecycle, thread, standbyController, report, cluster, store.archiveDirectory());
+        return new Reinit(
+                lifecycle,
+                thread,
+                standbyController,
+                report,
+                cluster.view(),
+                cluster.peers(),
+                store.archiveDirectory());
     }
 
     /** Returns the description of the replica for the status and the heartbeats. */
@@ -206,14 +253,14 @@ public final class ReplicaController
     public void start() throws IOException, InterruptedException {
         if (lifecycle.coldStart().isCold()) {
             LOG.log(Level.WARNING, "this host has lost power or crashed: its last changelog entries may be missing");
-            cluster.events().post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
+            events.post(new Event.ColdStarted(COLD_START_WAIT.toNanos()));
         }
         var scanned = new CountDownLatch(1);
         thread.run("scan the replicas on disk", () -> {
             try {
                 store.newestReplicaDir().ifPresent(this::loadFromDisk);
                 // The core must know this node's log position before it replies to another node.
-                cluster.events().selfChanged();
+                events.selfChanged();
             } finally {
                 scanned.countDown();
             }
@@ -223,17 +270,17 @@ public final class ReplicaController
             throw new IOException("could not read the newest replica within " + SCAN_TIMEOUT_MINUTES + " minutes");
         }
         thread.repeat(CHECK_INTERVAL, "run the periodic replica check", standbyController::check);
-        var formats = new FormatExaminer(launcher, cluster);
-        Workers.startPeriodic("metadata-format", CHECK_INTERVAL, cluster.failed(), formats::examineIfNeeded);
+        var formats = new FormatExaminer(launcher, cluster.members(), cluster.peers());
+        Workers.startPeriodic("metadata-format", CHECK_INTERVAL, failed, formats::examineIfNeeded);
         var repair = new InterposerRepair(launcher.interposerVerdict(), lifecycle, new ReloadLimit());
-        Workers.startPeriodic("self-test", CHECK_INTERVAL, cluster.failed(), repair::attempt);
-        Workers.startPeriodic("absent-mounts", AbsentMountsTransfer.INTERVAL, cluster.failed(), () -> {
+        Workers.startPeriodic("self-test", CHECK_INTERVAL, failed, repair::attempt);
+        Workers.startPeriodic("absent-mounts", AbsentMountsTransfer.INTERVAL, failed, () -> {
             takeover.absentMounts().refresh();
             return true; // With a backoff, the copy would be too old after the next takeover.
         });
-        new SessionListPoller(config).start("session-list", lifecycle, cluster);
-        new RealSizeRefresher(lifecycle, cluster, launcher.saveRequest(), unmanagedMaster)
-                .start("real-sizes", lifecycle, cluster);
+        new SessionListPoller(config).start("session-list", lifecycle, failed);
+        new RealSizeRefresher(lifecycle, cluster.history(), cluster.view(), launcher.saveRequest(), unmanagedMaster)
+                .start("real-sizes", lifecycle, failed);
     }
 
     /** Sets the initial state from the newest replica directory that the agent found at startup. */
@@ -403,7 +450,7 @@ public final class ReplicaController
 
     @Override
     public boolean isPaused() {
-        return cluster.isPaused();
+        return cluster.view().isPaused();
     }
 
     @Override

@@ -19,9 +19,12 @@ import org.mfsha.agent.backup.archive.Archive;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Restorer;
 import org.mfsha.agent.backup.archive.Timeline;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
@@ -57,7 +60,10 @@ public final class Rollback {
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final ReplicaDirStore store;
-    private final Cluster cluster;
+    private final Members members;
+    private final CurrentView view;
+    private final TakeoverHistory history;
+    private final EventQueue events;
     private final KnownConnections connections;
 
     @GuardedBy("this")
@@ -73,12 +79,18 @@ public final class Rollback {
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             ReplicaDirStore store,
-            Cluster cluster,
+            Members members,
+            CurrentView view,
+            TakeoverHistory history,
+            EventQueue events,
             KnownConnections connections) {
         this.lifecycle = lifecycle;
         this.thread = thread;
         this.store = store;
-        this.cluster = cluster;
+        this.members = members;
+        this.view = view;
+        this.history = history;
+        this.events = events;
         this.connections = connections;
     }
 
@@ -98,7 +110,7 @@ public final class Rollback {
      */
     public Api.RollbackPreview preview() throws OperationException {
         requireServing();
-        Config config = cluster.members().config();
+        Config config = members.config();
         return new Api.RollbackPreview(
                 config.cluster().self().name(),
                 connections.all().stream()
@@ -142,7 +154,7 @@ public final class Rollback {
     private ActiveMaster requireServing() throws OperationException {
         Optional<ActiveMaster> master = lifecycle.state().ifServing();
         return RollbackRules.requireServing(
-                CoreClient.isServing(cluster.view().get()) ? master : Optional.empty(), cluster.isPaused());
+                CoreClient.isServing(view.get()) ? master : Optional.empty(), view.isPaused());
     }
 
     private String run(Api.Rollback request, ActiveMaster master) throws IOException, InterruptedException {
@@ -162,7 +174,7 @@ public final class Rollback {
         } finally {
             thread.run("end the rollback", () -> {
                 lifecycle.setRollback(Optional.empty());
-                cluster.events().selfChanged();
+                events.selfChanged();
             });
         }
         try {
@@ -172,13 +184,13 @@ public final class Rollback {
         }
         report(true, false, "loading the restored metadata");
         return RollbackRules.conclude(
-                cluster.history().awaitServiceAfter(old.lineage().epoch(), LOAD_TIMEOUT), old.nextVersion());
+                history.awaitServiceAfter(old.lineage().epoch(), LOAD_TIMEOUT), old.nextVersion());
     }
 
     /** @param endOfLog the version up to which the files must be readable */
     private MetadataFile restore(Api.Rollback request, ActiveMaster master, long endOfLog, Path work)
             throws IOException, InterruptedException {
-        Config config = cluster.members().config();
+        Config config = members.config();
         try (Closeable _ = new Archive(store.archiveDirectory()).lockShared()) {
             Timeline timeline = RollbackRules.source(
                     Catalogue.ofNode(config.local().dataPath()), request.epoch(), master.metadataId(), endOfLog);

@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Exports;
@@ -33,6 +34,7 @@ import org.mfsha.agent.serving.ChunkOperationResolver;
 import org.mfsha.agent.serving.GateOpening;
 import org.mfsha.agent.serving.GateOpening.Irrevocable;
 import org.mfsha.agent.serving.GateOpening.NeverServed;
+import org.mfsha.agent.serving.LeaderContext;
 import org.mfsha.agent.serving.PhaseTimer;
 import org.mfsha.agent.serving.ReservationTransfer;
 import org.mfsha.agent.serving.StandbyPromotion;
@@ -64,7 +66,9 @@ public final class Takeover {
 
     private final Supplier<Config> config;
     private final CandidateHost host;
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final EventQueue events;
+    private final LeaderContext leaderContext;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaThread thread;
     private final StandbyController standbyController;
@@ -92,7 +96,9 @@ public final class Takeover {
     Takeover(
             Supplier<Config> config,
             CandidateHost host,
-            Cluster cluster,
+            ClusterState cluster,
+            EventQueue events,
+            LeaderContext leaderContext,
             ReplicaLifecycle lifecycle,
             ReplicaThread thread,
             StandbyController standbyController,
@@ -100,13 +106,18 @@ public final class Takeover {
         this.config = config;
         this.host = host;
         this.cluster = cluster;
+        this.events = events;
+        this.leaderContext = leaderContext;
         this.lifecycle = lifecycle;
         this.thread = thread;
         this.standbyController = standbyController;
         this.lease = leader.lease();
         this.reservations = leader.reservations();
-        this.absentMounts =
-                new AbsentMountsTransfer(cluster, () -> lifecycle.state().ifServing());
+        this.absentMounts = new AbsentMountsTransfer(
+                cluster.members(),
+                cluster.view(),
+                leaderContext.network(),
+                () -> lifecycle.state().ifServing());
     }
 
     /** Returns the copy of the leader's absent mounts, which the caller must keep current. */
@@ -143,7 +154,7 @@ public final class Takeover {
                 TAKEOVER_TIMEOUT,
                 request.phases()::progressAtNanos,
                 "serve in epoch " + epoch,
-                () -> cluster.events().post(run(request)));
+                () -> events.post(run(request)));
         thread.run("update the replica after the takeover", standbyController::reconcile);
     }
 
@@ -198,7 +209,7 @@ public final class Takeover {
         LOG.log(Level.ERROR, "takeover failed", failure);
         String reason = Failures.message(failure);
         standbyController.undoTakeover(standby, request.lineage(), reason);
-        thread.runAfter(backoff.recordFailure(reason), cluster.events()::selfChanged);
+        thread.runAfter(backoff.recordFailure(reason), events::selfChanged);
     }
 
     /** The replica remains usable if this fails. */
@@ -273,14 +284,14 @@ public final class Takeover {
         Recovery.FormerPeers peers = request.formerPeers(
                 settings.cluster(),
                 host.connections(),
-                cluster.chunkservers(),
+                leaderContext.chunkservers(),
                 virtualIp.endpoint().ports());
         Recovery recovery = Recovery.prepare(
                 virtualIp.endpoint(),
                 virtualIp.connections(),
                 virtualIp.firewall(),
                 peers,
-                cluster,
+                leaderContext.chunkservers(),
                 master.interposer(),
                 settings);
         boolean proxied = recovery.isProxying();
@@ -295,7 +306,7 @@ public final class Takeover {
             LostTail lost = adoption.map(Adoption.Result::lostTail).orElseGet(() -> lostTail(request));
             ChunkOperationCheck check = standby.checkChunkOperations(lost, peers.lostHost(), proxied);
             ChunkResolution chunks = ChunkOperationResolver.run(
-                    check, cluster.chunkservers(), standby, launcher, () -> lease.isHeld(epoch), phases);
+                    check, leaderContext.chunkservers(), standby, launcher, () -> lease.isHeld(epoch), phases);
 
             // This persists the epoch, adds the virtual IP, and appends the takeover entries.
             Duration startTimeout = Duration.ofMillis(settings.value(Key.START_TIMEOUT_MILLIS));
@@ -359,9 +370,8 @@ public final class Takeover {
                 evidence,
                 outage,
                 absentMounts.before(outage));
-        var context =
-                new ActiveMaster.Context(takeover.settings(), cluster, launcher, host.virtualIp(), host.connections());
-        ActiveMaster active = ActiveMaster.start(standby, promoted.leaderLog(), recovery, previous, context);
+        ActiveMaster active = ActiveMaster.start(
+                standby, promoted.leaderLog(), recovery, previous, takeover.settings(), leaderContext);
 
         // Do not wait for the exit: a killed process that is blocked on disk I/O waits for the disk.
         var _ = master.stopped().thenRun(() -> lease.onMasterStopped(master, request.epoch()));

@@ -15,7 +15,6 @@ import org.mfsha.agent.admin.http.WebServer;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.admin.requirements.StartMonitor;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionEnvironment;
 import org.mfsha.agent.cluster.DeletionProtocol;
@@ -147,7 +146,12 @@ public final class Agent implements AutoCloseable {
                 new ProblemRegistry(config.cluster().self().name()),
                 failed);
 
-        this.readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, this::reconfigure), disk::writeTime);
+        this.readiness = new ReadinessMonitor(
+                cluster.state(),
+                cluster.chunkservers(),
+                cluster.problems(),
+                new SettingsSync(members, cluster.health(), cluster.problems(), network, this::reconfigure),
+                disk::writeTime);
         Optional<Candidate> candidate = Optional.empty();
         if (config.cluster().self().kind().hasReplica()) {
             Config current = members.config(); // The membership in the file may be outdated.
@@ -155,7 +159,9 @@ public final class Agent implements AutoCloseable {
                     current, connections, voterState.accepted().records().isEmpty());
             candidate = Optional.of(new Candidate(current, host, cluster, readiness));
         }
-        this.node = candidate.isPresent() ? candidate.get() : new Witness(config, cluster, readiness);
+        this.node = candidate.isPresent()
+                ? candidate.get()
+                : new Witness(config, view, network, cluster.stepDown(), readiness);
         Optional<ReplicaController> replica = candidate.map(Candidate::replica);
         this.systemd = new SystemdNotifier(
                 ServiceManager.fromEnvironment(System.getenv()),
@@ -196,11 +202,13 @@ public final class Agent implements AutoCloseable {
                 },
                 failed::countDown);
 
-        this.heartbeats = new HeartbeatSender(cluster, node, pauses, dispatcher.voters());
-        this.status = new StatusCollector(cluster, node, pauses);
+        this.heartbeats = new HeartbeatSender(cluster.state(), network, node, pauses, dispatcher.voters());
+        this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
-        this.web = new WebServer(members.config(), new MetricsCollector(status, cluster, node, disk)::collect);
+        this.web = new WebServer(
+                members.config(),
+                new MetricsCollector(status, view, peers, cluster.history(), network, node, disk)::collect);
         members.setListener(this::membersChanged);
         registerProblemSources(cluster.problems(), pauses);
     }
@@ -281,7 +289,8 @@ public final class Agent implements AutoCloseable {
         Workers.startOptional(
                 "lost-host-reset",
                 Workers.Priority.INHERITED,
-                () -> new LostHostReset(config.master().ports().chunkservers()).run(cluster, connections));
+                () -> new LostHostReset(config.master().ports().chunkservers())
+                        .run(cluster.members(), cluster.peers(), cluster.chunkservers(), failed, connections));
         readiness.share();
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();

@@ -24,7 +24,6 @@ import org.mfsha.agent.admin.operations.SwitchoverOperation;
 import org.mfsha.agent.admin.operations.VerifyOperation;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.backup.verify.VerificationLog;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseTracker;
@@ -198,7 +197,7 @@ final class AgentOperations {
             } else if (cluster.view().get().leading().isPresent() && !switchover.switchOverBeforeShutdown()) {
                 LOG.log(
                         Level.WARNING,
-                        cluster.isPaused()
+                        cluster.view().isPaused()
                                 ? "shutting down during a pause: mfsmaster stops too, and no node will take "
                                         + "over; start this agent again, then run `mfsha resume` to end the pause"
                                 : "shutting down without a new leader: no standby could take over");

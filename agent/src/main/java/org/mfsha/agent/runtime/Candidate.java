@@ -18,6 +18,7 @@ import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.operations.NewClusterOperation;
 import org.mfsha.agent.admin.operations.SkipEntryOperation;
 import org.mfsha.agent.admin.readiness.ClientPathMonitor;
+import org.mfsha.agent.admin.readiness.ClientPathResponder;
 import org.mfsha.agent.admin.readiness.ConfigDegradations;
 import org.mfsha.agent.admin.readiness.ConfigSync;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
@@ -26,7 +27,6 @@ import org.mfsha.agent.backup.archive.ArchiveService;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.Verifier;
 import org.mfsha.agent.backup.verify.VerifyService;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.requests.RequestHandlers;
 import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
 import org.mfsha.agent.cluster.requests.Requests;
@@ -109,19 +109,34 @@ final class Candidate implements LocalNode {
                 config.master().dataPath(),
                 unmanagedMaster::mayImportData,
                 config.cluster().isExternal());
-        this.clientPaths =
-                new ClientPathMonitor(cluster, virtualIp.endpoint(), virtualIp.connections(), virtualIp.standbyPorts());
+        this.clientPaths = new ClientPathMonitor(
+                cluster.members(),
+                cluster.health(),
+                cluster.view(),
+                cluster.network(),
+                cluster.stepDown(),
+                virtualIp.endpoint(),
+                virtualIp.connections());
         this.virtualIpMonitor = new VirtualIpMonitor(
                 config.virtualIps(),
                 virtualIp,
                 launcher::nodeAddress,
-                cluster,
+                cluster.members(),
+                cluster.peers(),
+                cluster.health(),
                 () -> leaseUntil(cluster),
                 Duration.ofMillis(config.value(Key.LEASE_MILLIS)),
                 unmanagedMaster::isRunning);
-        this.replica = new ReplicaController(config, host, cluster, this::conditions);
-        this.configSync = new ConfigSync(cluster, readiness.settings(), launcher, replica::reloadMaster);
-        this.charts = new ChartsSync(cluster, launcher, replica, unmanagedMaster);
+        this.replica = cluster.newReplicaController(config, host, this::conditions);
+        this.configSync = new ConfigSync(
+                cluster.state(),
+                cluster.network(),
+                cluster.events(),
+                readiness.settings(),
+                launcher,
+                replica::reloadMaster);
+        this.charts = new ChartsSync(
+                cluster.members(), cluster.view(), cluster.network(), launcher, replica, unmanagedMaster);
         this.verifications = VerificationLog.open(dataPath.resolve("verifications.jsonl"));
         var progress = new Progress();
         this.verifier = new Verifier(host.store(), launcher, progress, replica.downloadLimit());
@@ -188,10 +203,11 @@ final class Candidate implements LocalNode {
         replica.start();
         verifyService.start();
         archiveService.start();
+        var pathResponder = new ClientPathResponder(cluster.members(), virtualIp.endpoint(), virtualIp.standbyPorts());
         var handlers = new RequestHandlers()
                 .addStreaming(Requests.OPERATION, operations)
                 .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
-                .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> clientPaths.respondToProbe(replies))
+                .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> pathResponder.respondToProbe(replies))
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);
         replica.addHandlers(handlers);
         configSync.addHandlers(handlers);
@@ -202,7 +218,7 @@ final class Candidate implements LocalNode {
     public void startBackgroundTasks() {
         hooks.start();
         takeoverCheck.start(() -> cluster.view().get().leading().isPresent(), cluster.failed());
-        Workers.startOptional("charts", Workers.Priority.NORMAL, charts::run);
+        Workers.startOptional("charts", Workers.Priority.NORMAL, () -> charts.run(cluster.failed()));
         readiness.start(Optional.of(configSync));
         readiness.watch(clientPaths);
         Workers.startOptional("virtual-ip-monitor", Workers.Priority.INHERITED, this::monitorVirtualIp);
@@ -222,15 +238,23 @@ final class Candidate implements LocalNode {
                 Api.ADOPT,
                 new AdoptOperation(
                         config,
-                        cluster,
+                        cluster.members(),
+                        cluster.core(),
+                        cluster.peers(),
                         unmanagedMaster,
                         outdatedFiles,
                         replica.report()::blockers,
                         configSync,
                         failoverManager));
         operations.add(Api.APPLY, (request, _) -> applyConfig(request));
-        var newCluster =
-                new NewClusterOperation(cluster, configSync, () -> lastEntryTimeSeconds(Long.MAX_VALUE), this::mounts);
+        var newCluster = new NewClusterOperation(
+                cluster.members(),
+                cluster.peers(),
+                cluster.health(),
+                cluster.core(),
+                configSync,
+                () -> lastEntryTimeSeconds(Long.MAX_VALUE),
+                this::mounts);
         operations.add(Api.NEW_CLUSTER_PREVIEW, (_, _) -> newCluster.preview());
         operations.add(Api.NEW_CLUSTER, newCluster);
         operations.add(Api.REINIT, (request, _) -> replica.reinit().start(request.dryRun()));
@@ -394,7 +418,7 @@ final class Candidate implements LocalNode {
         @Override
         public Optional<Boolean> isSynchronous() {
             boolean enabled = cluster.members().config().synchronous() != SynchronousStandbys.Mode.OFF;
-            return enabled && !cluster.isPaused()
+            return enabled && !cluster.view().isPaused()
                     ? Optional.of(!cluster.view().synchronousNodes().isEmpty())
                     : Optional.empty();
         }

@@ -4,7 +4,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.VoterTable;
@@ -22,14 +23,16 @@ import org.mfsha.linux.BootClock;
 final class HeartbeatSender {
     private static final Logger LOG = System.getLogger(HeartbeatSender.class.getName());
 
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final Network network;
     private final LocalNode node;
     private final PauseTracker pauses;
     private final RecoveryTracker recoveries = new RecoveryTracker();
     private final VoterTable voters;
 
-    HeartbeatSender(Cluster cluster, LocalNode node, PauseTracker pauses, VoterTable voters) {
+    HeartbeatSender(ClusterState cluster, Network network, LocalNode node, PauseTracker pauses, VoterTable voters) {
         this.cluster = cluster;
+        this.network = network;
         this.node = node;
         this.pauses = pauses;
         this.voters = voters;
@@ -40,7 +43,7 @@ final class HeartbeatSender {
         try {
             PeerMessage.VoterReport voter = voters.localReport(
                     cluster.members().cluster(), cluster.view().get().voterState());
-            cluster.network().broadcast(_ -> voter);
+            network.broadcast(_ -> voter);
             if (voter.lost()) {
                 return; // Commands such as step-down would count a node that sends heartbeats towards the quorum.
             }
@@ -55,10 +58,9 @@ final class HeartbeatSender {
             long version = cluster.health().reports().publish(self().name(), report, BootClock.nanos());
             HealthReport health = checks.health().announcing(version);
             cluster.health().accept(self().name(), health);
-            cluster.network().broadcastHeartbeat(now, health);
+            network.broadcastHeartbeat(now, health);
             pause.map(PauseNotice::withoutDetails)
-                    .ifPresent(
-                            notice -> cluster.network().broadcast(hash -> new PeerMessage.PauseUpdate(hash, notice)));
+                    .ifPresent(notice -> network.broadcast(hash -> new PeerMessage.PauseUpdate(hash, notice)));
             recordTakeovers();
         } catch (RuntimeException e) {
             LOG.log(Level.ERROR, "could not send heartbeats", e);

@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
@@ -61,21 +63,21 @@ final class LostHostReset {
     }
 
     /** Runs until the agent fails. */
-    void run(Cluster cluster, KnownConnections known) throws InterruptedException {
+    void run(Members members, PeerTable peers, KnownChunkservers servers, CountDownLatch failed, KnownConnections known)
+            throws InterruptedException {
         Set<InetAddress> chunkservers = new HashSet<>(); // A new leader no longer lists a lost one.
         Set<InetAddress> lost = Set.of();
-        while (!cluster.failed()
-                .await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+        while (!failed.await(lost.isEmpty() ? IDLE_INTERVAL_MILLIS : INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
             known.to(masterPort).stream()
                     .map(connection -> connection.client().getAddress())
-                    .filter(cluster.members().cluster()::hasNodeAt)
+                    .filter(members.cluster()::hasNodeAt)
                     .forEach(chunkservers::add);
-            cluster.chunkservers().all().forEach(server -> dataPorts.add(server.port()));
-            lost = lostAddresses(cluster).stream()
+            servers.all().forEach(server -> dataPorts.add(server.port()));
+            lost = lostAddresses(members.cluster(), peers).stream()
                     .filter(chunkservers::contains)
-                    .filter(host -> isSilent(new InetSocketAddress(
-                            host, cluster.members().cluster().agentPort())))
-                    .flatMap(cluster.chunkservers()::addressesOf)
+                    .filter(host -> isSilent(
+                            new InetSocketAddress(host, members.cluster().agentPort())))
+                    .flatMap(servers::addressesOf)
                     .collect(Collectors.toSet());
             try {
                 resetConnections(lost);
@@ -84,7 +86,7 @@ final class LostHostReset {
                         Level.WARNING,
                         "could not reset the connections with a lost chunkserver, so writes may wait for 80 s: {0}",
                         e.getMessage());
-                var _ = cluster.failed().await(WATCH_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = failed.await(WATCH_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -123,12 +125,11 @@ final class LostHostReset {
     }
 
     /** Returns nothing unless this node hears a quorum. Otherwise it may be the one that is cut off. */
-    private Set<InetAddress> lostAddresses(Cluster cluster) {
-        ClusterConfig config = cluster.members().cluster();
+    private Set<InetAddress> lostAddresses(ClusterConfig config, PeerTable peers) {
         Set<InetAddress> lost = new HashSet<>();
         int votes = config.isVoter(config.self().name()) ? 1 : 0;
         for (Node peer : config.peers()) {
-            Optional<PeerTable.LastSeen> seen = cluster.peers().of(new NodeId(peer.name()));
+            Optional<PeerTable.LastSeen> seen = peers.of(new NodeId(peer.name()));
             if (seen.filter(PeerTable.LastSeen::isReachable).isPresent()) {
                 votes += config.isVoter(peer.name()) ? 1 : 0;
             } else {

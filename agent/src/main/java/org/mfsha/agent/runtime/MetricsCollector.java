@@ -3,7 +3,10 @@ package org.mfsha.agent.runtime;
 import org.mfsha.agent.admin.http.ProcessStats;
 import org.mfsha.agent.admin.http.Snapshot;
 import org.mfsha.agent.backup.verify.VerificationLog;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.core.NodeId;
@@ -11,13 +14,26 @@ import org.mfsha.core.NodeId;
 /** Collects the data for the HTTP server: the cluster status and additional metrics. Thread-safe. */
 final class MetricsCollector {
     private final StatusCollector status;
-    private final Cluster cluster;
+    private final CurrentView view;
+    private final PeerTable peers;
+    private final TakeoverHistory history;
+    private final Network network;
     private final LocalNode node;
     private final DiskMonitor disk;
 
-    MetricsCollector(StatusCollector status, Cluster cluster, LocalNode node, DiskMonitor disk) {
+    MetricsCollector(
+            StatusCollector status,
+            CurrentView view,
+            PeerTable peers,
+            TakeoverHistory history,
+            Network network,
+            LocalNode node,
+            DiskMonitor disk) {
         this.status = status;
-        this.cluster = cluster;
+        this.view = view;
+        this.peers = peers;
+        this.history = history;
+        this.network = network;
         this.node = node;
         this.disk = disk;
     }
@@ -27,10 +43,10 @@ final class MetricsCollector {
         return new Snapshot(
                 System.currentTimeMillis(),
                 current,
-                cluster.view().ageMillis(),
+                view.ageMillis(),
                 current.leader().map(leader -> remainingLeaseMillis(leader, current)),
-                cluster.history().all(),
-                cluster.network().health(),
+                history.all(),
+                network.health(),
                 node.archiveStatus(),
                 node.verifications().flatMap(VerificationLog::last),
                 disk.problem().map(Problem::message),
@@ -44,8 +60,7 @@ final class MetricsCollector {
     private long remainingLeaseMillis(String leader, Status current) {
         return leader.equals(current.node())
                 ? current.leaseRemainingMillis()
-                : cluster.peers()
-                        .of(new NodeId(leader))
+                : peers.of(new NodeId(leader))
                         .map(peer -> peer.status().leaseMillis())
                         .orElse(0L);
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.Members;
@@ -64,7 +64,7 @@ final class StatusCollector {
     private final PauseTracker pauses;
     private final ProblemRegistry registry;
 
-    StatusCollector(Cluster cluster, LocalNode localNode, PauseTracker pauses) {
+    StatusCollector(ClusterState cluster, ProblemRegistry registry, LocalNode localNode, PauseTracker pauses) {
         this.members = cluster.members();
         this.peers = cluster.peers();
         this.health = cluster.health();
@@ -72,7 +72,7 @@ final class StatusCollector {
         this.view = cluster.view();
         this.history = cluster.history();
         this.pauses = pauses;
-        this.registry = cluster.problems();
+        this.registry = registry;
     }
 
     Status collect() {

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.requests.RequestHandlers;
@@ -28,12 +28,12 @@ final class Witness implements LocalNode {
     private final StepDown stepDown;
     private volatile List<StreamServer> requestServers = List.of();
 
-    Witness(Config config, Cluster cluster, ReadinessMonitor readiness) {
+    Witness(Config config, CurrentView view, Network network, StepDown stepDown, ReadinessMonitor readiness) {
         this.readiness = readiness;
-        this.network = cluster.network();
-        this.stepDown = cluster.stepDown();
+        this.network = network;
+        this.stepDown = stepDown;
         this.heartbeat = new HeartbeatBuilder(
-                cluster.view(),
+                view,
                 config.cluster().self().name(),
                 config.master().ports(),
                 () -> NodeKind.WITNESS,

@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.core.NodeId;
@@ -31,13 +33,18 @@ public final class AbsentMountsTransfer {
     /** @param finalIn the epoch whose leader will never have an absent mount again, if there is one */
     private record Copy(AbsentMounts mounts, long takenAt, OptionalLong finalIn) {}
 
-    private final Cluster cluster;
+    private final Members members;
+    private final CurrentView currentView;
+    private final Requester requester;
     private final Supplier<Optional<ActiveMaster>> serving;
     private volatile Copy copy = new Copy(AbsentMounts.NONE, 0, OptionalLong.empty());
 
     /** @param serving supplies this node's master while it is the leader */
-    public AbsentMountsTransfer(Cluster cluster, Supplier<Optional<ActiveMaster>> serving) {
-        this.cluster = cluster;
+    public AbsentMountsTransfer(
+            Members members, CurrentView currentView, Requester requester, Supplier<Optional<ActiveMaster>> serving) {
+        this.members = members;
+        this.currentView = currentView;
+        this.requester = requester;
         this.serving = serving;
     }
 
@@ -57,8 +64,8 @@ public final class AbsentMountsTransfer {
     public void refresh() {
         long now = BootClock.nanos();
         Optional<ActiveMaster> own = serving.get();
-        Coordinator.View view = cluster.view().get();
-        ClusterConfig nodes = cluster.members().cluster();
+        Coordinator.View view = currentView.get();
+        ClusterConfig nodes = members.cluster();
         if (own.isPresent()) {
             copy = new Copy(own.get().absentMounts(), now, OptionalLong.empty());
         } else if (view.leader().isPresent()
@@ -71,7 +78,7 @@ public final class AbsentMountsTransfer {
 
     private void fetch(NodeId leader, long epoch, long now) {
         try {
-            Requests.Absences reply = cluster.network().call(leader, Requests.ABSENT_MOUNTS, Requests.EMPTY);
+            Requests.Absences reply = requester.call(leader, Requests.ABSENT_MOUNTS, Requests.EMPTY);
             if (reply.mounts().isPresent()) {
                 copy = new Copy(
                         reply.mounts().get(), now, reply.isFinal() ? OptionalLong.of(epoch) : OptionalLong.empty());

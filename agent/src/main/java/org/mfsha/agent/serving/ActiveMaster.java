@@ -15,9 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
-import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.status.FileSystemStatus;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
@@ -78,7 +77,7 @@ public final class ActiveMaster implements AutoCloseable {
 
     private final Standby promoted;
     private final long takeoverEpoch;
-    private final Cluster cluster;
+    private final LeaderContext context;
     private final SegmentedChangelog logSegments;
     private final LeaderLog leaderLog;
     private final ChangelogTailer tailer;
@@ -106,28 +105,18 @@ public final class ActiveMaster implements AutoCloseable {
      */
     private volatile boolean wasAskedToSave;
 
-    /**
-     * The parts of the agent that the leader's tasks use.
-     *
-     * @param settings the configuration with which the takeover was prepared
-     */
-    public record Context(
-            Config settings,
-            Cluster cluster,
-            MasterLauncher launcher,
-            VirtualIp virtualIp,
-            KnownConnections connections) {}
-
     private ActiveMaster(
             Standby promoted,
             ChangelogFile firstSegment,
             Recovery recovery,
             ChunkTasks chunks,
-            Context context,
+            Config settings,
+            LeaderContext context,
             CountDownLatch closed) {
-        this.cluster = context.cluster();
+        this.context = context;
+        ClusterState cluster = context.cluster();
         VirtualIp virtualIp = context.virtualIp();
-        EventQueue events = cluster.events();
+        EventQueue events = context.events();
         long firstVersion = firstSegment.nextVersion(); // Must be read before the tailer appends entries.
         this.recovery = recovery;
         this.promoted = promoted;
@@ -143,29 +132,27 @@ public final class ActiveMaster implements AutoCloseable {
         var localMaster = new InetSocketAddress(
                 context.launcher().nodeAddress(), virtualIp.endpoint().ports().metaloggers());
         this.tailer = new ChangelogTailer(directory(), localMaster, leaderLog, events::selfChanged);
-        this.sync = new SyncReplication(
-                context.settings().synchronous(), firstVersion, master().interposer(), BootClock.nanos());
+        this.sync = new SyncReplication(settings.synchronous(), firstVersion, master().interposer(), BootClock.nanos());
         this.reserve = new DiskReserve(
                 List.of(promoted.replica()::changelog, () -> logSegments.last().file()),
                 tailer::isFileIncomplete,
-                description -> cluster.stepDown()
+                description -> context.stepDown()
                         .reportImpaired(Cause.DISK_FULL, Optional.empty(), Duration.ZERO, description));
         this.health = new HealthCheck(
                 virtualIp.endpoint(),
                 master()::cpuTime,
                 () -> Duration.ofMillis(cluster.members().config().value(Key.MASTER_HANG_MILLIS)),
                 HangDetector.countConsecutiveFailures(lineage),
-                (reason, lasted) -> cluster.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
-                () -> cluster.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),
+                (reason, lasted) -> context.stepDown().reportHang(new Event.MasterHangs(takeoverEpoch, reason), lasted),
+                () -> context.stepDown().reportResponsive(new Event.MasterResponsive(takeoverEpoch)),
                 () -> sync.waitForStandbys(BootClock.nanos()).isPresent(),
                 tailer::recordMasterVersion);
         this.connections = new ConnectionMonitor(
-                cluster,
                 virtualIp.endpoint(),
                 virtualIp.connections(),
                 virtualIp.firewall(),
-                virtualIp.links(),
-                context.connections(),
+                new IsolationWatch(virtualIp.links(), context.network(), context.stepDown()),
+                new ConnectionBroadcaster(context.connections(), cluster.health(), context.network()),
                 recovery,
                 health,
                 retries,
@@ -181,7 +168,7 @@ public final class ActiveMaster implements AutoCloseable {
                 List.of(
                         health::close,
                         recovery::cancel,
-                        cluster.deletions()::stopServing,
+                        context.deletions()::stopServing,
                         recovery::close,
                         tailer::close));
     }
@@ -192,19 +179,25 @@ public final class ActiveMaster implements AutoCloseable {
      *
      * @param firstSegment the first segment of the leader log, still empty
      * @param recovery prepared, but not started; it is closed when the result is closed
+     * @param settings the configuration with which the takeover was prepared
      */
     public static ActiveMaster start(
-            Standby promoted, ChangelogFile firstSegment, Recovery recovery, PreviousMaster previous, Context context) {
+            Standby promoted,
+            ChangelogFile firstSegment,
+            Recovery recovery,
+            PreviousMaster previous,
+            Config settings,
+            LeaderContext context) {
         var closed = new CountDownLatch(1);
-        context.cluster().deletions().startServing(BootClock.nanos());
-        ChunkTasks chunks = ChunkTasks.of(promoted, previous.chunks(), context, closed);
+        context.deletions().startServing(BootClock.nanos());
+        ChunkTasks chunks = ChunkTasks.of(promoted, previous.chunks(), settings, context, closed);
         // The placeholders outlast the leadership, because mfsmaster may run jobs until it has stopped.
         var _ = promoted.master()
                 .stopped()
                 .thenRun(() -> Workers.startVirtual("close-placeholders", chunks.placeholders()::close));
         recovery.start(previous, chunks); // First, because the clients are waiting.
 
-        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, context, closed);
+        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, settings, context, closed);
         active.undrain(); // The takeover tried to unblock clients only once; this retries.
         active.leadership.start();
         active.registerProblemSources();
@@ -214,8 +207,8 @@ public final class ActiveMaster implements AutoCloseable {
 
     private List<Entry> tasks() {
         Interposer interposer = master().interposer();
-        var deferrals = new DeferralLoop(interposer, cluster.deletions(), recovery.pacing(), chunks.moving());
-        var wakeup = new ChunkserverWakeup(connections::listChunkservers, cluster.chunkservers());
+        var deferrals = new DeferralLoop(interposer, context.deletions(), recovery.pacing(), chunks.moving());
+        var wakeup = new ChunkserverWakeup(connections::listChunkservers, context.chunkservers());
         LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
         List<Entry> tasks = new ArrayList<>(List.of(
                 new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
@@ -234,7 +227,17 @@ public final class ActiveMaster implements AutoCloseable {
                 new Entry("lost-replies", Kind.VIRTUAL, replies),
                 new Entry("reverted-chunks", Kind.BACKGROUND, reverted)));
         if (interposer.problem().isEmpty()) {
-            var standbys = new StandbyWatch(sync, interposer, cluster, this::epoch, closed);
+            ClusterState cluster = context.cluster();
+            var standbys = new StandbyWatch(
+                    sync,
+                    interposer,
+                    cluster.members(),
+                    cluster.peers(),
+                    cluster.health(),
+                    context.network(),
+                    context.events(),
+                    this::epoch,
+                    closed);
             tasks.add(new Entry("sync-replication", Kind.ESSENTIAL, standbys));
         }
         return tasks;
@@ -253,7 +256,7 @@ public final class ActiveMaster implements AutoCloseable {
         String effect = "replies were lost while mfsmaster could not send, so some writes may wait for two minutes";
         boolean hung = health.isHangTolerated();
         lostRepliesProblem = lostReplies.needsRecovery(master().interposer().observe(), hung, BootClock.nanos())
-                ? cluster.stepDown()
+                ? context.stepDown()
                         .reportImpaired(Cause.REPLIES_LOST, Optional.empty(), Duration.ZERO, effect)
                         .map(refusal -> ProblemId.REPLIES_LOST.local(
                                 effect, "a switchover would end that, but " + refusal, "restore a standby, or wait"))
@@ -371,7 +374,7 @@ public final class ActiveMaster implements AutoCloseable {
         var end = new Position(lineage.epoch(), tailer.drain(deadline));
         Duration remaining = Duration.ofNanos(deadline - BootClock.nanos());
         if (replayedBy.isPresent()
-                && !ReplayBarrier.await(cluster.network(), replayedBy.get(), end.version(), remaining)) {
+                && !ReplayBarrier.await(context.network(), replayedBy.get(), end.version(), remaining)) {
             throw new IOException(replayedBy.get() + " did not catch up in time: it has not replayed the last entries");
         }
         // Wait for held replies to be delivered. A client that gets no reply retries on the new leader, where a
@@ -505,7 +508,7 @@ public final class ActiveMaster implements AutoCloseable {
     /** The tasks are registered in any case. The other sources are the components that have no thread of their own. */
     private void registerProblemSources() {
         leadership.register(
-                cluster.problems(),
+                context.problems(),
                 retries::problems,
                 sync::slowStandbys,
                 ProblemSource.of(() -> sync.problem(BootClock.nanos())),

@@ -4,7 +4,8 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.master.standby.Standby;
@@ -26,17 +27,21 @@ record ChunkTasks(
         implements Recovery.ChunkJobs {
     /** Creates the tasks without starting them. The latch is released when this node stops serving. */
     static ChunkTasks of(
-            Standby promoted, ChunkResolution resolution, ActiveMaster.Context context, CountDownLatch closed) {
-        Cluster cluster = context.cluster();
+            Standby promoted,
+            ChunkResolution resolution,
+            Config settings,
+            LeaderContext context,
+            CountDownLatch closed) {
+        ClusterState cluster = context.cluster();
         VirtualIp virtualIp = context.virtualIp();
         MasterEndpoint endpoint = virtualIp.endpoint();
         MasterLauncher launcher = context.launcher();
-        Duration timeout = Duration.ofSeconds(context.settings().value(Key.REPLICATIONS_DELAY_SECONDS));
+        Duration timeout = Duration.ofSeconds(settings.value(Key.REPLICATIONS_DELAY_SECONDS));
         var verifier = new DeletionVerifier(
                 endpoint,
                 virtualIp.connections(),
-                cluster.deletions(),
-                cluster.chunkservers(),
+                context.deletions(),
+                context.chunkservers(),
                 new DeletionCheck(timeout, BootClock.nanos()),
                 closed);
         var unverified = new UnverifiedChunks(
@@ -45,13 +50,11 @@ record ChunkTasks(
         var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
         HostNames hostNames = HostNames.using(cluster.members());
         var moving = new MovingChunkservers(
-                context.settings().virtualIpAddresses(),
-                context.settings().cluster().self().name(),
-                hostNames::of);
+                settings.virtualIpAddresses(), settings.cluster().self().name(), hostNames::of);
         var monitor = new ChunkMonitor(
                 endpoint,
                 virtualIp.firewall(),
-                cluster.chunkservers(),
+                context.chunkservers(),
                 placeholders,
                 unverified,
                 moving,

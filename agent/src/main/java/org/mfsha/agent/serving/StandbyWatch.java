@@ -11,7 +11,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;
@@ -32,7 +36,11 @@ final class StandbyWatch implements LeaderTask {
 
     private final SyncReplication sync;
     private final Interposer interposer;
-    private final Cluster cluster;
+    private final Members members;
+    private final PeerTable peers;
+    private final HealthTable health;
+    private final Network network;
+    private final EventQueue events;
     private final LongSupplier epoch;
     private final CountDownLatch closed;
     private final Set<NodeId> subscribed = ConcurrentHashMap.newKeySet();
@@ -42,10 +50,22 @@ final class StandbyWatch implements LeaderTask {
      * @param closed released when this node stops serving
      */
     StandbyWatch(
-            SyncReplication sync, Interposer interposer, Cluster cluster, LongSupplier epoch, CountDownLatch closed) {
+            SyncReplication sync,
+            Interposer interposer,
+            Members members,
+            PeerTable peers,
+            HealthTable health,
+            Network network,
+            EventQueue events,
+            LongSupplier epoch,
+            CountDownLatch closed) {
         this.sync = sync;
         this.interposer = interposer;
-        this.cluster = cluster;
+        this.members = members;
+        this.peers = peers;
+        this.health = health;
+        this.network = network;
+        this.events = events;
         this.epoch = epoch;
         this.closed = closed;
     }
@@ -57,14 +77,11 @@ final class StandbyWatch implements LeaderTask {
 
     @Override
     public Optional<Duration> runRound() {
-        interposer.allowEarlyOpens(
-                cluster.health().allCandidatesPresumeOpens(cluster.members().cluster()));
+        interposer.allowEarlyOpens(health.allCandidatesPresumeOpens(members.cluster()));
         Set<NodeId> candidates = otherCandidates();
         Set<NodeId> hot = candidates.stream()
-                .filter(node -> cluster.peers()
-                        .of(node)
-                        .filter(seen -> seen.status().hot())
-                        .isPresent())
+                .filter(node ->
+                        peers.of(node).filter(seen -> seen.status().hot()).isPresent())
                 .collect(Collectors.toSet());
         sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
         for (NodeId standby : candidates) {
@@ -76,7 +93,7 @@ final class StandbyWatch implements LeaderTask {
     }
 
     private Set<NodeId> otherCandidates() {
-        ClusterConfig nodes = cluster.members().cluster();
+        ClusterConfig nodes = members.cluster();
         return nodes.candidates().stream()
                 .filter(node -> !node.equals(nodes.self()))
                 .map(node -> new NodeId(node.name()))
@@ -85,7 +102,7 @@ final class StandbyWatch implements LeaderTask {
 
     private void propose(SynchronousStandbys.Awaited awaited) {
         var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
-        cluster.events().post(event);
+        events.post(event);
     }
 
     private boolean needsAcks() {
@@ -113,12 +130,12 @@ final class StandbyWatch implements LeaderTask {
     private boolean runSubscription(NodeId standby) {
         boolean receivedKeepalive = false;
         var key = AckKey.random();
-        var self = new NodeId(cluster.members().cluster().self().name());
-        try (var subscription = AckSubscription.open(cluster.network(), self, standby, epoch.getAsLong(), key)) {
+        var self = new NodeId(members.cluster().self().name());
+        try (var subscription = AckSubscription.open(network, self, standby, epoch.getAsLong(), key)) {
             sync.subscribe(standby, subscription.link().local(), subscription.standbyAddress(), key);
             while (needsAcks() && subscription.replies().awaitKeepAlive()) {
                 receivedKeepalive = true;
-                if (!subscription.link().equals(cluster.network().linkTo(standby))) {
+                if (!subscription.link().equals(network.linkTo(standby))) {
                     break;
                 }
             }

@@ -31,6 +31,7 @@ import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.role.Takeover;
 import org.mfsha.agent.runtime.DaemonProcess;
 import org.mfsha.agent.serving.GateOpening;
+import org.mfsha.agent.serving.LeaderContext;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.DurableFile;
@@ -188,6 +189,19 @@ final class ArchitectureTest {
                         .flatMap(method -> method.getExceptionTypes().stream())
                         .map(JavaClass::getSimpleName))
                 .containsOnly("InterruptedException");
+    }
+
+    /** A component that takes one of these records hides what it uses. */
+    @Test
+    void onlyClassesThatConnectComponentsTakeAllSharedParts() {
+        assertThat(usersOf("org.mfsha.agent.runtime.Cluster")).containsOnly("Agent", "AgentOperations", "Candidate");
+        assertThat(usersOf(LeaderContext.class.getName()))
+                .containsOnly("Cluster", "ReplicaController", "Takeover", "ActiveMaster", "ChunkTasks");
+    }
+
+    private static Stream<String> usersOf(String className) {
+        return ALL.get(className).getDirectDependenciesToSelf().stream()
+                .map(dependency -> dependency.getOriginClass().getName().replaceAll(".*\\.|\\$.*", ""));
     }
 
     /** An operator could set and apply a key that no code reads, without any effect. */

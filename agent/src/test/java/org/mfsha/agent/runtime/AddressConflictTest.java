@@ -69,7 +69,9 @@ final class AddressConflictTest {
                 candidate.cluster.members().config().virtualIps(),
                 candidate.virtualIp.parts(),
                 candidate.launcher::nodeAddress,
-                candidate.cluster,
+                candidate.cluster.members(),
+                candidate.cluster.peers(),
+                candidate.cluster.health(),
                 () -> 0,
                 Duration.ofMillis(500),
                 () -> false);

@@ -27,7 +27,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.DeletionEnvironment;
 import org.mfsha.agent.cluster.DeletionProtocol;
@@ -172,10 +171,9 @@ final class CandidateFixture implements AutoCloseable {
         this.launcher = new MasterLauncher(config, store.runDirectory(), () -> false, new FakeKernel());
         this.cluster = cluster(config);
         var unmanaged = new UnmanagedMaster(config);
-        this.replica = new ReplicaController(
+        this.replica = cluster.newReplicaController(
                 config,
                 new CandidateHost(store, launcher, virtualIp.parts(), knownConnections, unmanaged, new ReplyRecords()),
-                cluster,
                 List::of);
         this.runner = new ActionRunner(
                 _ -> {},

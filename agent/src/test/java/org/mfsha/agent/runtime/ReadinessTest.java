@@ -68,9 +68,25 @@ final class ReadinessTest {
     @BeforeEach
     void create(@TempDir Path directory) throws Exception {
         node = new CandidateFixture(directory, CandidateFixture.Settings.DEFAULT);
-        settings = new SettingsSync(node.cluster, _ -> {});
-        monitor = new ReadinessMonitor(node.cluster, settings, () -> Duration.ZERO);
-        sync = new ConfigSync(node.cluster, settings, node.launcher, node.replica::reloadMaster);
+        settings = new SettingsSync(
+                node.cluster.members(),
+                node.cluster.health(),
+                node.cluster.problems(),
+                node.cluster.network(),
+                _ -> {});
+        monitor = new ReadinessMonitor(
+                node.cluster.state(),
+                node.cluster.chunkservers(),
+                node.cluster.problems(),
+                settings,
+                () -> Duration.ZERO);
+        sync = new ConfigSync(
+                node.cluster.state(),
+                node.cluster.network(),
+                node.cluster.events(),
+                settings,
+                node.launcher,
+                node.replica::reloadMaster);
         node.cluster
                 .problems()
                 .registerImmediate(new ConfigDegradations(
@@ -240,8 +256,14 @@ final class ReadinessTest {
 
     private StatusCollector collector() {
         return new StatusCollector(
-                node.cluster,
-                new Witness(node.cluster.members().config(), node.cluster, monitor),
+                node.cluster.state(),
+                node.cluster.problems(),
+                new Witness(
+                        node.cluster.members().config(),
+                        node.cluster.view(),
+                        node.cluster.network(),
+                        node.cluster.stepDown(),
+                        monitor),
                 new PauseTracker(Optional::empty));
     }
 
@@ -325,8 +347,14 @@ final class ReadinessTest {
         node.virtualIp.canListConnections = false;
         node.cluster.view().set(Views.leading(LeaderStage.SERVING));
         var found = List.of(ProblemId.VIRTUAL_IP_UNREACHABLE.problem("m2", "", ""));
-        monitor.watch(
-                new ClientPathMonitor(node.cluster, node.virtualIp.parts().endpoint(), node.virtualIp, node.virtualIp));
+        monitor.watch(new ClientPathMonitor(
+                node.cluster.members(),
+                node.cluster.health(),
+                node.cluster.view(),
+                node.cluster.network(),
+                node.cluster.stepDown(),
+                node.virtualIp.parts().endpoint(),
+                node.virtualIp));
 
         Await.asserted("the failed check", REPORT_TIMEOUT, () -> {
             PeerStatuses.report(node.cluster.health(), "m1", NodeReport.of(found));

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.Views;
@@ -64,10 +63,16 @@ final class ReportsTest {
                     .build();
             var pauses = new PauseTracker(Optional::empty);
             cluster = CandidateFixture.cluster(config, new KnownConnections(), directory);
-            readiness = new ReadinessMonitor(cluster, new SettingsSync(cluster, _ -> {}), () -> voteWriteTime);
-            node = new Witness(config, cluster, readiness);
-            sender = new HeartbeatSender(cluster, node, pauses, new VoterTable());
-            status = new StatusCollector(cluster, node, pauses);
+            readiness = new ReadinessMonitor(
+                    cluster.state(),
+                    cluster.chunkservers(),
+                    cluster.problems(),
+                    new SettingsSync(
+                            cluster.members(), cluster.health(), cluster.problems(), cluster.network(), _ -> {}),
+                    () -> voteWriteTime);
+            node = new Witness(config, cluster.view(), cluster.network(), cluster.stepDown(), readiness);
+            sender = new HeartbeatSender(cluster.state(), cluster.network(), node, pauses, new VoterTable());
+            status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
             readiness.share();
         }
 

@@ -9,8 +9,8 @@ import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.StrandedPeersCheck;
 import org.mfsha.agent.admin.readiness.ConfigSync;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.cluster.rpc.Caller;
@@ -61,16 +61,18 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
      */
     public AdoptOperation(
             Config config,
-            Cluster shared,
+            Members members,
+            CoreClient core,
+            PeerTable peers,
             UnmanagedMaster master,
             OutdatedFilesMonitor outdatedFiles,
             Supplier<List<Condition>> blockers,
             ConfigSync configSync,
             FailoverManagerOperations failoverManager) {
-        this.currentConfig = shared.members()::config;
+        this.currentConfig = members::config;
         this.cluster = config.cluster();
-        this.core = shared.core();
-        this.peers = shared.peers();
+        this.core = core;
+        this.peers = peers;
         this.master = master;
         this.outdatedFiles = outdatedFiles;
         this.blockers = blockers;

@@ -10,8 +10,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.readiness.ConfigSync;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.PeerStatus;
 import org.mfsha.agent.cluster.rpc.Api;
@@ -38,18 +40,27 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String ERROR_PREFIX = "a new cluster was not forced: ";
 
-    private final Cluster cluster;
+    private final Members members;
+    private final PeerTable peerTable;
+    private final HealthTable health;
+    private final CoreClient core;
     private final ConfigSync configSync;
     private final Supplier<OptionalLong> lastChangeSeconds;
     private final Supplier<List<String>> mounts;
 
     /** @param lastChangeSeconds supplies the timestamp of this node's last changelog entry, in seconds since 1970 */
     public NewClusterOperation(
-            Cluster cluster,
+            Members members,
+            PeerTable peerTable,
+            HealthTable health,
+            CoreClient core,
             ConfigSync configSync,
             Supplier<OptionalLong> lastChangeSeconds,
             Supplier<List<String>> mounts) {
-        this.cluster = cluster;
+        this.members = members;
+        this.peerTable = peerTable;
+        this.health = health;
+        this.core = core;
         this.configSync = configSync;
         this.lastChangeSeconds = lastChangeSeconds;
         this.mounts = mounts;
@@ -58,10 +69,10 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     /** Returns the consequences of the command, or fails with the reason why it would be refused. */
     public NewClusterPreview preview() throws OperationException, InterruptedException {
         List<String> configChanges = submitWithLocalFiles(Optional.empty(), Caller.LOCAL);
-        Config config = cluster.members().config();
+        Config config = members.config();
         return new NewClusterPreview(
                 config.cluster().self().name(),
-                cluster.view().get().localStatus().position(),
+                core.view().localStatus().position(),
                 lastChangeSeconds.get().stream()
                         .mapToObj(Instant::ofEpochSecond)
                         .findFirst(),
@@ -74,7 +85,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
 
     @Override
     public String run(Api.NewCluster request, Caller caller) throws OperationException, InterruptedException {
-        Config old = cluster.members().config();
+        Config old = members.config();
         submitWithLocalFiles(Optional.of(request.confirmed()), caller);
         try {
             SupersededNames.add(
@@ -83,8 +94,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             caller.progress(
                     "warning: could not record the names of the old nodes; never reuse them: " + e.getMessage());
         }
-        CoreClient core = cluster.core();
-        String self = cluster.members().cluster().self().name();
+        String self = members.cluster().self().name();
         caller.progress(self + " is now the only member, and is starting to serve");
         if (!core.await(CoreClient::isServing, TIMEOUT)) {
             throw new OperationException(self + " is the only member of a new cluster, but is not serving yet. It keeps"
@@ -99,8 +109,8 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             throws OperationException, InterruptedException {
         try {
             List<String> changes = configSync.previewLocalFiles();
-            cluster.health().setAdoptingConfig(true);
-            cluster.core().notifySelfChanged();
+            health.setAdoptingConfig(true);
+            core.notifySelfChanged();
             submit(confirmed);
             if (confirmed.isPresent()) {
                 adoptLocalFiles(caller);
@@ -109,8 +119,8 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
         } catch (IOException e) {
             throw new OperationException(ERROR_PREFIX + Failures.message(e));
         } finally {
-            cluster.health().setAdoptingConfig(false);
-            cluster.core().notifySelfChanged();
+            health.setAdoptingConfig(false);
+            core.notifySelfChanged();
         }
     }
 
@@ -124,18 +134,16 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
     }
 
     private void submit(Optional<Position> confirmed) throws OperationException {
-        Optional<String> danger = cluster.peers()
-                .incompatibleAgents()
-                .dangerWithoutQuorum(cluster.members().cluster());
+        Optional<String> danger = peerTable.incompatibleAgents().dangerWithoutQuorum(members.cluster());
         if (danger.isPresent()) {
             throw new OperationException(ERROR_PREFIX + danger.get());
         }
         Map<NodeId, ReplicaStatus> reachable = new HashMap<>();
-        List<Node> peers = cluster.members().cluster().peers();
+        List<Node> peers = members.cluster().peers();
         for (Node node : peers) {
             var id = new NodeId(node.name());
             Optional<PeerStatus> peer =
-                    cluster.peers().of(id).filter(LastSeen::isReachable).map(LastSeen::status);
+                    peerTable.of(id).filter(LastSeen::isReachable).map(LastSeen::status);
             // The core receives nothing from a leader whose election settings differ.
             if (peer.filter(status -> status.role() == Role.LEADER).isPresent()) {
                 throw new OperationException(ERROR_PREFIX + id + " is the leader");
@@ -143,7 +151,7 @@ public final class NewClusterOperation implements Operation<Api.NewCluster, Stri
             peer.ifPresent(status ->
                     reachable.put(id, new ReplicaStatus(status.position(), status.metadataId(), status.hot())));
         }
-        String address = cluster.members().cluster().self().addresses().toString();
-        cluster.core().submitOrThrow(new Event.NewClusterRequested(address, reachable, confirmed), ERROR_PREFIX);
+        String address = members.cluster().self().addresses().toString();
+        core.submitOrThrow(new Event.NewClusterRequested(address, reachable, confirmed), ERROR_PREFIX);
     }
 }

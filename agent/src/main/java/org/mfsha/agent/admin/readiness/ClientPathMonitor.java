@@ -5,28 +5,27 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.admin.readiness.PathFindings.Subject;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.requests.Replies;
-import org.mfsha.agent.cluster.requests.ReplyWriter;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.serving.vip.MasterConnections;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
-import org.mfsha.agent.serving.vip.StandbyPorts;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Cause;
@@ -46,21 +45,33 @@ public final class ClientPathMonitor {
     /** After a takeover, the hosts have more urgent work. */
     private static final Duration FIRST_PROBE_DELAY = Duration.ofSeconds(2);
 
-    private final Cluster cluster;
+    private final Members members;
+    private final HealthTable health;
+    private final CurrentView currentView;
+    private final Requester requester;
+    private final StepDown stepDown;
     private final MasterEndpoint master;
     private final MasterConnections connections;
-    private final StandbyPorts standbyPorts;
     private final String self;
     private final PathFindings findings;
     private Optional<NodeId> leader = Optional.empty();
 
     public ClientPathMonitor(
-            Cluster cluster, MasterEndpoint master, MasterConnections connections, StandbyPorts standbyPorts) {
-        this.cluster = cluster;
+            Members members,
+            HealthTable health,
+            CurrentView currentView,
+            Requester requester,
+            StepDown stepDown,
+            MasterEndpoint master,
+            MasterConnections connections) {
+        this.members = members;
+        this.health = health;
+        this.currentView = currentView;
+        this.requester = requester;
+        this.stepDown = stepDown;
         this.master = master;
         this.connections = connections;
-        this.standbyPorts = standbyPorts;
-        this.self = cluster.members().cluster().self().name();
+        this.self = members.cluster().self().name();
         this.findings = new PathFindings(self);
     }
 
@@ -76,7 +87,7 @@ public final class ClientPathMonitor {
 
     /** Runs the tests that are due. Should be called about twice a second. */
     public void check() throws IOException {
-        Coordinator.View view = cluster.view().get();
+        Coordinator.View view = currentView.get();
         if (!view.leader().equals(leader)) {
             leader = view.leader();
             findings.onLeaderChanged();
@@ -89,11 +100,11 @@ public final class ClientPathMonitor {
     }
 
     private Config config() {
-        return cluster.members().config();
+        return members.config();
     }
 
     private boolean isDegraded(String node, ProblemId cause) {
-        return cluster.health().degradationsOf(node).stream().anyMatch(found -> found.id() == cause);
+        return health.degradationsOf(node).stream().anyMatch(found -> found.id() == cause);
     }
 
     private boolean isDue(Subject subject, Duration firstDelay) {
@@ -105,7 +116,7 @@ public final class ClientPathMonitor {
     }
 
     private void checkAsLeader() throws IOException {
-        Map<String, HealthReport> reports = cluster.health().current();
+        Map<String, HealthReport> reports = health.current();
         List<Node> standbys = config().cluster().candidates().stream()
                 .filter(node -> !node.name().equals(self) && reports.containsKey(node.name()))
                 .toList();
@@ -159,24 +170,24 @@ public final class ClientPathMonitor {
 
     private List<List<Problem>> reportsOf(List<Node> standbys) {
         return standbys.stream()
-                .map(node -> cluster.health().degradationsFrom(node.name()))
+                .map(node -> health.degradationsFrom(node.name()))
                 .toList();
     }
 
     /** Returns whether the standby's ports work, or cannot be tested because the virtual IP is routed. */
     private boolean probeStandby(Node standby, Subject subject) {
-        Optional<Inet4Address> address = addressOf(standby);
+        Optional<Inet4Address> address = addressOf(config(), standby);
         if (address.isEmpty()) {
             return true;
         }
         try (Replies<Requests.Empty> ready =
-                cluster.network().open(new NodeId(standby.name()), Requests.PROBE_CLIENT_PATH, Requests.EMPTY)) {
+                requester.open(new NodeId(standby.name()), Requests.PROBE_CLIENT_PATH, Requests.EMPTY)) {
             ready.next();
             Optional<Problem> failure = ClientPathProbe.probe(
                     master.clientEndpoint().getAddress(),
-                    addressOf(config().cluster().self()),
+                    addressOf(config(), config().cluster().self()),
                     address.get(),
-                    probedPorts());
+                    probedPorts(master));
             record(subject, failure, PROBE_INTERVAL);
             return failure.isEmpty();
         } catch (IOException e) {
@@ -193,8 +204,7 @@ public final class ClientPathMonitor {
      */
     private boolean reportUnreachable(String target) {
         boolean started = !isDegraded(target, ProblemId.VIRTUAL_IP_UNREACHABLE)
-                && cluster.stepDown()
-                        .reportImpaired(
+                && stepDown.reportImpaired(
                                 Cause.UNREACHABLE,
                                 Optional.of(new NodeId(target)),
                                 Duration.ZERO,
@@ -206,31 +216,11 @@ public final class ClientPathMonitor {
         return started;
     }
 
-    private Optional<Inet4Address> addressOf(Node node) {
-        return config().virtualIp().flatMap(first -> first.addressInSubnet(node));
+    static Optional<Inet4Address> addressOf(Config config, Node node) {
+        return config.virtualIp().flatMap(first -> first.addressInSubnet(node));
     }
 
-    private List<Integer> probedPorts() {
+    static List<Integer> probedPorts(MasterEndpoint master) {
         return List.of(master.ports().clients(), master.ports().chunkservers());
-    }
-
-    /** Handles the leader's {@link Requests#PROBE_CLIENT_PATH}. */
-    public void respondToProbe(ReplyWriter<Requests.Empty> replies) throws IOException {
-        ClusterConfig nodes = config().cluster();
-        Inet4Address address = addressOf(nodes.self())
-                .orElseThrow(() -> new IOException(self + " has no address in the client network"));
-        try {
-            // A masquerading leader connects from its primary address, which may be the virtual IP.
-            ClientPathProbe.respond(
-                    standbyPorts,
-                    address,
-                    probedPorts(),
-                    source -> nodes.hasNodeAt(source)
-                            || source.equals(master.clientEndpoint().getAddress()),
-                    replies);
-        } catch (SocketException | SocketTimeoutException | ClosedChannelException e) {
-            // The leader reports a lasting failure. A short one is normal around a takeover.
-            LOG.log(Level.DEBUG, "the probe of the client ports did not complete: {0}", e.getMessage());
-        }
     }
 }

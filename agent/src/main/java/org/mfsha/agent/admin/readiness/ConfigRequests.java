@@ -5,8 +5,10 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.SharedConfig;
@@ -19,7 +21,15 @@ final class ConfigRequests {
     /** Limits the work for a request about the configuration. A slow disk can take many seconds. */
     static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    private ConfigRequests() {}
+    private final Members members;
+    private final HealthTable health;
+    private final Requester requester;
+
+    ConfigRequests(Members members, HealthTable health, Requester requester) {
+        this.members = members;
+        this.health = health;
+        this.requester = requester;
+    }
 
     /**
      * The MooseFS configuration with its version, and the settings of mfsha that accompany it.
@@ -40,20 +50,20 @@ final class ConfigRequests {
     }
 
     /** Fetches the latest configuration of the reachable nodes, if it is newer than the given version. */
-    static Optional<Update> fetchNewer(Cluster cluster, long version) throws IOException {
-        ClusterConfig nodes = cluster.members().cluster();
-        Optional<String> source = cluster.health().current().entrySet().stream()
+    Optional<Update> fetchNewer(long version) throws IOException {
+        ClusterConfig nodes = members.cluster();
+        Optional<String> source = health.current().entrySet().stream()
                 .filter(report -> report.getValue().configVersion() > version)
                 .filter(report -> nodes.node(report.getKey())
                         .filter(node -> node.kind().hasReplica())
                         .isPresent())
                 .max(Map.Entry.comparingByValue(Comparator.comparingLong(HealthReport::configVersion)))
                 .map(Map.Entry::getKey);
-        return source.isEmpty() ? Optional.empty() : Optional.of(fetch(cluster, source.get()));
+        return source.isEmpty() ? Optional.empty() : Optional.of(fetch(source.get()));
     }
 
     /** Fetches the configuration that is in effect on another candidate. */
-    static Update fetch(Cluster cluster, String node) throws IOException {
-        return Update.of(cluster.network().call(new NodeId(node), Requests.FETCH_CONFIG, Requests.EMPTY));
+    Update fetch(String node) throws IOException {
+        return Update.of(requester.call(new NodeId(node), Requests.FETCH_CONFIG, Requests.EMPTY));
     }
 }

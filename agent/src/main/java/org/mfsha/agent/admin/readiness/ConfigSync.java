@@ -23,10 +23,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.ChunkserverAddresses;
@@ -60,11 +62,14 @@ public final class ConfigSync {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration HOST_CHECK_INTERVAL = Duration.ofSeconds(10);
 
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final Requester requester;
+    private final EventQueue events;
     private final HealthTable health;
     private final MasterLauncher launcher;
     private final ConfigStore store;
     private final SettingsSync settings;
+    private final ConfigRequests requests;
     private final Supplier<CompletableFuture<Void>> reloadMaster;
     private final Object applyLock = new Object();
     private final CheckFailure checkFailure = new CheckFailure("the MooseFS configuration");
@@ -91,15 +96,20 @@ public final class ConfigSync {
 
     /** @param reloadMaster makes a serving mfsmaster reload the configuration */
     public ConfigSync(
-            Cluster cluster,
+            ClusterState cluster,
+            Requester requester,
+            EventQueue events,
             SettingsSync settings,
             MasterLauncher launcher,
             Supplier<CompletableFuture<Void>> reloadMaster)
             throws IOException {
         this.cluster = cluster;
+        this.requester = requester;
+        this.events = events;
         this.health = cluster.health();
         this.launcher = launcher;
         this.settings = settings;
+        this.requests = new ConfigRequests(cluster.members(), health, requester);
         this.store = launcher.configStore();
         this.reloadMaster = reloadMaster;
         SharedConfig current = store.current();
@@ -290,8 +300,8 @@ public final class ConfigSync {
         var id = new NodeId(node.name());
         Requests.Configuration message = update.toMessage();
         Requests.Changes changes = node.kind().hasReplica()
-                ? cluster.network().call(id, Requests.VALIDATE_CONFIG, message)
-                : cluster.network().call(id, Requests.VALIDATE_SETTINGS, message.settings());
+                ? requester.call(id, Requests.VALIDATE_CONFIG, message)
+                : requester.call(id, Requests.VALIDATE_SETTINGS, message.settings());
         return changes.lines();
     }
 
@@ -325,7 +335,7 @@ public final class ConfigSync {
 
     private void push(Node node, Update update) {
         try {
-            cluster.network().call(new NodeId(node.name()), Requests.INSTALL_CONFIG, update.toMessage());
+            requester.call(new NodeId(node.name()), Requests.INSTALL_CONFIG, update.toMessage());
         } catch (IOException e) {
             // The node fetches the configuration on its own, and the final report shows whether it has.
             LOG.log(Level.WARNING, "could not send {0} to {1}: {2}", update.config(), node.name(), Failures.message(e));
@@ -368,7 +378,7 @@ public final class ConfigSync {
         if (store.install(config, accounts)) {
             launcher.configChanged();
             health.configInstalled(config.version(), config.digest());
-            cluster.events().selfChanged();
+            events.selfChanged();
             LOG.log(Level.INFO, "installed {0}", config);
             try {
                 store.updateOperatorFiles();
@@ -403,7 +413,7 @@ public final class ConfigSync {
 
     /** Fetches a newer configuration if there is one. Should be called about once a second. */
     void catchUp() throws IOException, InterruptedException {
-        Optional<Update> update = ConfigRequests.fetchNewer(cluster, state.version());
+        Optional<Update> update = requests.fetchNewer(state.version());
         if (update.isPresent()) {
             install(update.get());
         } else {
@@ -466,7 +476,7 @@ public final class ConfigSync {
         }
         ExportAccounts accounts;
         try {
-            accounts = ConfigRequests.fetch(cluster, leader.get()).accounts();
+            accounts = requests.fetch(leader.get()).accounts();
         } catch (IOException e) {
             // The check continues, so that it reports the omitted exports. The next one tries again.
             LOG.log(Level.DEBUG, "could not fetch the IDs of the accounts from {0}: {1}", leader.get(), e);

@@ -17,7 +17,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
@@ -53,7 +54,8 @@ final class LeaderProbe {
     private static final Duration ADMISSION_TIME = Duration.ofMinutes(1);
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final KnownChunkservers chunkservers;
     private final BooleanSupplier wasUnreachable;
     private final Set<InetSocketAddress> everReached = new HashSet<>();
     private final CheckFailure failure = new CheckFailure("whether the leader is reachable at the virtual IP");
@@ -91,8 +93,9 @@ final class LeaderProbe {
      *
      * @param wasUnreachable whether this node has been replaced as the leader because it was unreachable
      */
-    LeaderProbe(Cluster cluster, BooleanSupplier wasUnreachable) {
+    LeaderProbe(ClusterState cluster, KnownChunkservers chunkservers, BooleanSupplier wasUnreachable) {
         this.cluster = cluster;
+        this.chunkservers = chunkservers;
         this.wasUnreachable = wasUnreachable;
     }
 
@@ -273,8 +276,8 @@ final class LeaderProbe {
     /** A failure does not make the leader unreachable, because mfsmaster has just replied. */
     private void listChunkservers(MasterProbe master) {
         try {
-            ChunkserverList list = cluster.chunkservers().update(master);
-            cluster.chunkservers().recordCounts(list, master.chunkProgress());
+            ChunkserverList list = chunkservers.update(master);
+            chunkservers.recordCounts(list, master.chunkProgress());
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "could not list the chunkservers: {0}", e.getMessage());
         }

@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
 import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.cluster.status.Problem;
@@ -37,7 +38,9 @@ public final class ReadinessMonitor implements AutoCloseable {
     private static final Logger LOG = System.getLogger(ReadinessMonitor.class.getName());
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    private final Cluster cluster;
+    private final ClusterState cluster;
+    private final KnownChunkservers chunkservers;
+    private final ProblemRegistry registry;
     private final SettingsSync settings;
     private final Path versionFile;
     private final Optional<Position> finalPosition;
@@ -53,23 +56,31 @@ public final class ReadinessMonitor implements AutoCloseable {
      * @param voteWriteTime how long this node takes to persist a vote
      * @throws IOException if the file with the latest known configuration version is damaged
      */
-    public ReadinessMonitor(Cluster cluster, SettingsSync settings, Supplier<Duration> voteWriteTime)
+    public ReadinessMonitor(
+            ClusterState cluster,
+            KnownChunkservers chunkservers,
+            ProblemRegistry registry,
+            SettingsSync settings,
+            Supplier<Duration> voteWriteTime)
             throws IOException {
         this.cluster = cluster;
+        this.chunkservers = chunkservers;
+        this.registry = registry;
         this.settings = settings;
         this.leaderProbe = new LeaderProbe(
-                cluster, () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
+                cluster,
+                chunkservers,
+                () -> paths.filter(ClientPathMonitor::wasUnreachable).isPresent());
         this.versionFile = config().local().dataPath().resolve(SettingsSync.KNOWN_VERSION_FILE);
         this.finalPosition = new FinalPositionFile(config().local().dataPath()).read();
         this.persistedVersion = SettingsSync.readVersion(versionFile);
         cluster.health().configVersionExists(Math.max(persistedVersion, settings.version()));
-        cluster.problems().register(settings::problems);
-        cluster.problems().registerSingle(leaderProbe::problem);
-        cluster.problems().registerSingle(chunkserverPaths::problem);
-        cluster.problems().registerSingle(pathFailure::problem);
-        cluster.problems()
-                .registerImmediate(ProblemSource.of(() -> leaderProbe.finding().map(LeaderProbe.Silence::problem)));
-        cluster.problems().registerImmediate(new ElectionChecks(cluster.members(), cluster.peers(), voteWriteTime));
+        registry.register(settings::problems);
+        registry.registerSingle(leaderProbe::problem);
+        registry.registerSingle(chunkserverPaths::problem);
+        registry.registerSingle(pathFailure::problem);
+        registry.registerImmediate(ProblemSource.of(() -> leaderProbe.finding().map(LeaderProbe.Silence::problem)));
+        registry.registerImmediate(new ElectionChecks(cluster.members(), cluster.peers(), voteWriteTime));
     }
 
     /** Returns the component that installs the cluster-wide settings on this node. */
@@ -96,8 +107,8 @@ public final class ReadinessMonitor implements AutoCloseable {
             repeat("config-fetch", configSync::catchUp);
             repeat("config-check", configSync::checkHost);
             repeat("chunkserver-probe", ChunkserverPathMonitor.INTERVAL, () -> {
-                cluster.chunkservers().configure(config().master().cfg());
-                chunkserverPaths.check(cluster.chunkservers());
+                chunkservers.configure(config().master().cfg());
+                chunkserverPaths.check(chunkservers);
             });
         });
     }
@@ -105,7 +116,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     /** Starts the tests of the clients' paths. Not called on a witness. */
     public void watch(ClientPathMonitor monitor) {
         paths = Optional.of(monitor);
-        cluster.problems().registerImmediate(monitor::degradations);
+        registry.registerImmediate(monitor::degradations);
         repeat("path-probe", () -> {
             try {
                 monitor.check();
@@ -121,7 +132,7 @@ public final class ReadinessMonitor implements AutoCloseable {
     public void share() {
         shared = new ProblemSample(List.of(), BootClock.nanos());
         repeat("share-problems", INTERVAL.multipliedBy(4), () -> {
-            List<Problem> found = cluster.problems().listShared();
+            List<Problem> found = registry.listShared();
             shared = new ProblemSample(found, BootClock.nanos());
         });
     }
@@ -175,7 +186,7 @@ public final class ReadinessMonitor implements AutoCloseable {
         ConfigSync.State state =
                 sync.map(ConfigSync::state).orElse(new ConfigSync.State(settings.version(), 0, 0, List.of()));
         List<Problem> found = new ArrayList<>(shared.reportedAt(self(), BootClock.nanos()));
-        found.addAll(cluster.problems().listImmediate());
+        found.addAll(registry.listImmediate());
 
         var report = new HealthReport(
                 persistedVersion,

@@ -10,11 +10,14 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.requests.RequestHandlers;
+import org.mfsha.agent.cluster.requests.Requester;
 import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -33,8 +36,11 @@ public final class SettingsSync {
     static final String KNOWN_VERSION_FILE = "moosefs-config-version";
     private static final String INSTALLED_VERSION_FILE = "settings-version";
 
-    private final Cluster cluster;
+    private final Members members;
+    private final HealthTable health;
+    private final ProblemRegistry registry;
     private final Consumer<Config> reconfigure;
+    private final ConfigRequests requests;
     private final Path file;
     private final Path versionFile;
     private volatile long version;
@@ -46,9 +52,18 @@ public final class SettingsSync {
      * @param reconfigure passes a changed configuration to all components
      * @throws IOException if the file with the installed version is damaged
      */
-    public SettingsSync(Cluster cluster, Consumer<Config> reconfigure) throws IOException {
-        Config config = cluster.members().config();
-        this.cluster = cluster;
+    public SettingsSync(
+            Members members,
+            HealthTable health,
+            ProblemRegistry registry,
+            Requester requester,
+            Consumer<Config> reconfigure)
+            throws IOException {
+        Config config = members.config();
+        this.members = members;
+        this.health = health;
+        this.registry = registry;
+        this.requests = new ConfigRequests(members, health, requester);
         this.reconfigure = reconfigure;
         this.file = config.source().file();
         this.versionFile = config.local().dataPath().resolve(INSTALLED_VERSION_FILE);
@@ -85,8 +100,8 @@ public final class SettingsSync {
      * @throws IOException if the configuration is refused
      */
     public void requireSupported(Config changed) throws IOException {
-        if (changed.synchronous() == Mode.STRICT && cluster.members().config().synchronous() != Mode.STRICT) {
-            for (Problem problem : cluster.problems().list()) {
+        if (changed.synchronous() == Mode.STRICT && members.config().synchronous() != Mode.STRICT) {
+            for (Problem problem : registry.list()) {
                 if (problem.id() == ProblemId.INTERPOSER_INACTIVE) {
                     throw new IOException("SYNCHRONOUS cannot be strict, because " + problem.text());
                 }
@@ -112,7 +127,7 @@ public final class SettingsSync {
     /** Returns the changes that the settings would make on this node, or fails if they cannot be installed. */
     List<String> validate(SharedSettings settings) throws IOException {
         try {
-            requireSupported(settings.appliedTo(cluster.members().config()));
+            requireSupported(settings.appliedTo(members.config()));
             return Stream.of(current, SharedSettings.read(file))
                     .flatMap(before -> settings.changesSince(before).stream())
                     .distinct()
@@ -137,7 +152,7 @@ public final class SettingsSync {
             return;
         }
         try {
-            Config changed = update.settings().appliedTo(cluster.members().config());
+            Config changed = update.settings().appliedTo(members.config());
             update.settings().writeTo(file);
             current = update.settings();
             reconfigure.accept(changed);
@@ -150,7 +165,7 @@ public final class SettingsSync {
 
     /** Fetches newer settings on a witness. Other nodes receive them through {@link ConfigSync}. */
     void catchUp() throws IOException {
-        Optional<Update> update = ConfigRequests.fetchNewer(cluster, version);
+        Optional<Update> update = requests.fetchNewer(version);
         if (update.isPresent()) {
             install(update.get());
         }
@@ -158,11 +173,10 @@ public final class SettingsSync {
 
     /** Returns the settings that differ from those of a reachable node, and those that are not in effect yet. */
     public List<Problem> problems() {
-        Config config = cluster.members().config();
+        Config config = members.config();
         Node self = config.cluster().self();
         SharedSettings running = SharedSettings.of(config);
-        Map<String, Map<String, String>> ofPeers =
-                new TreeMap<>(cluster.health().settings());
+        Map<String, Map<String, String>> ofPeers = new TreeMap<>(health.settings());
         ofPeers.remove(self.name());
         List<Problem> problems =
                 new ArrayList<>(ReadinessRules.settingsMismatches(self.name(), running.summary(self.kind()), ofPeers));

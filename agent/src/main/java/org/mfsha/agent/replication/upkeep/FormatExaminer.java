@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
@@ -15,7 +16,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  * Determines the metadata format of the installed mfsmaster as soon as another node runs a different version. The
  * heartbeats then carry the format, so that an older standby can compare it with its own. Not thread-safe.
  */
-public record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
+public record FormatExaminer(MasterLauncher launcher, Members members, PeerTable peers) {
     private static final Logger LOG = System.getLogger(FormatExaminer.class.getName());
 
     /** Determines the format if it is unknown and a peer runs another version. Returns false if that has failed. */
@@ -38,8 +39,8 @@ public record FormatExaminer(MasterLauncher launcher, Cluster cluster) {
     }
 
     private boolean differsFromPeer(MasterRelease installed) {
-        return cluster.members().cluster().peers().stream()
-                .flatMap(peer -> cluster.peers().of(new NodeId(peer.name())).stream())
+        return members.cluster().peers().stream()
+                .flatMap(peer -> peers.of(new NodeId(peer.name())).stream())
                 .flatMap(seen -> MooseVersion.parse(seen.status().masterVersion()).stream())
                 .anyMatch(version -> !version.equals(installed.version()));
     }

@@ -2,7 +2,7 @@ package org.mfsha.agent.replication.upkeep;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.Cluster;
+import java.util.concurrent.CountDownLatch;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.state.ReplicaLifecycle;
 import org.mfsha.agent.workers.Workers;
@@ -15,8 +15,8 @@ interface HotStandbyTask {
     void run(Standby standby) throws InterruptedException;
 
     /** Repeats the task until the agent fails. */
-    default void start(String name, ReplicaLifecycle lifecycle, Cluster cluster) {
-        Workers.startPeriodic(name, INTERVAL, cluster.failed(), () -> {
+    default void start(String name, ReplicaLifecycle lifecycle, CountDownLatch failed) {
+        Workers.startPeriodic(name, INTERVAL, failed, () -> {
             Optional<Standby> standby = lifecycle.state().ifHot();
             if (standby.isPresent()) {
                 run(standby.get());

@@ -6,7 +6,8 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.mfsha.agent.cluster.Cluster;
+import org.mfsha.agent.cluster.CurrentView;
+import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.master.SaveRequest;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
@@ -30,15 +31,21 @@ public final class RealSizeRefresher implements HotStandbyTask {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(30);
 
     private final ReplicaLifecycle lifecycle;
-    private final Cluster cluster;
+    private final TakeoverHistory history;
+    private final CurrentView view;
     private final SaveRequest saveRequest;
     private final UnmanagedMaster unmanagedMaster;
     private final ReloadLimit reloads = new ReloadLimit();
 
     public RealSizeRefresher(
-            ReplicaLifecycle lifecycle, Cluster cluster, SaveRequest saveRequest, UnmanagedMaster unmanagedMaster) {
+            ReplicaLifecycle lifecycle,
+            TakeoverHistory history,
+            CurrentView view,
+            SaveRequest saveRequest,
+            UnmanagedMaster unmanagedMaster) {
         this.lifecycle = lifecycle;
-        this.cluster = cluster;
+        this.history = history;
+        this.view = view;
         this.saveRequest = saveRequest;
         this.unmanagedMaster = unmanagedMaster;
     }
@@ -77,10 +84,9 @@ public final class RealSizeRefresher implements HotStandbyTask {
      */
     private boolean maySave(Standby standby) {
         boolean recovering = standby.age().compareTo(RECOVERY_TIMEOUT) < 0
-                && cluster.history()
-                        .last()
+                && history.last()
                         .filter(takeover -> takeover.recovery().isEmpty())
                         .isPresent();
-        return !recovering && !cluster.isPaused() && lifecycle.state().ifHot().equals(Optional.of(standby));
+        return !recovering && !view.isPaused() && lifecycle.state().ifHot().equals(Optional.of(standby));
     }
 }

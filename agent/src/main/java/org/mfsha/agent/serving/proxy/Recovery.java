@@ -22,7 +22,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.KnownChunkservers;
 import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.cluster.status.AppendOutcome;
@@ -181,13 +180,13 @@ public final class Recovery implements AutoCloseable {
             MasterConnections connections,
             MasterFirewall firewall,
             FormerPeers formerPeers,
-            Cluster cluster,
+            KnownChunkservers chunkservers,
             Interposer interposer,
             Config config) {
         var pacing = new Pacing(
                 interposer::startRegistrationTurn, formerPeers.chunkservers().size());
-        var recovery = new Recovery(
-                endpoint, connections, firewall, interposer, formerPeers, cluster.chunkservers(), pacing, config);
+        var recovery =
+                new Recovery(endpoint, connections, firewall, interposer, formerPeers, chunkservers, pacing, config);
         recovery.loans = recovery.startLending();
         if (recovery.isProxying()
                 && formerPeers.awaitedChunkservers().size()

@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.Cluster;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
@@ -98,7 +97,9 @@ public final class VirtualIpMonitor {
             List<VirtualIpConfig> configs,
             VirtualIp virtualIp,
             Supplier<Inet4Address> nodeAddress,
-            Cluster cluster,
+            Members members,
+            PeerTable peers,
+            HealthTable health,
             LongSupplier leaseUntil,
             Duration lease,
             BooleanSupplier unmanagedMaster) {
@@ -107,9 +108,9 @@ public final class VirtualIpMonitor {
         this.claimed = config;
         this.virtualIp = virtualIp;
         this.nodeAddress = nodeAddress;
-        this.peers = cluster.peers();
-        this.members = cluster.members();
-        this.health = cluster.health();
+        this.peers = peers;
+        this.members = members;
+        this.health = health;
         this.leaseUntil = leaseUntil;
         this.leaseNanos = lease.toNanos();
         this.unmanagedMaster = unmanagedMaster;
