@@ -50,7 +50,7 @@ import org.mfsha.moosefs.recovery.PreviousMaster;
 /**
  * The serving mfsmaster, with its leader log and the {@link Leadership} that runs the tasks alongside it. Thread-safe.
  */
-public final class ActiveMaster implements AutoCloseable {
+public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoCloseable {
     private static final Logger LOG = System.getLogger(ActiveMaster.class.getName());
 
     /**
@@ -87,6 +87,7 @@ public final class ActiveMaster implements AutoCloseable {
     private final RetryUntilDone retries;
     private final Leadership leadership;
     private final ChunkTasks chunks;
+    private final HostNames hostNames;
     private final MountMonitor mounts;
     private final ClientBlocker clientBlocker;
     private final Recovery recovery;
@@ -110,6 +111,7 @@ public final class ActiveMaster implements AutoCloseable {
             ChangelogFile firstSegment,
             Recovery recovery,
             ChunkTasks chunks,
+            HostNames hostNames,
             Config settings,
             LeaderContext context,
             CountDownLatch closed) {
@@ -121,6 +123,7 @@ public final class ActiveMaster implements AutoCloseable {
         this.recovery = recovery;
         this.promoted = promoted;
         this.chunks = chunks;
+        this.hostNames = hostNames;
         this.closed = closed;
         this.retries = new RetryUntilDone(closed);
         this.clientBlocker =
@@ -159,8 +162,7 @@ public final class ActiveMaster implements AutoCloseable {
                 this::epoch);
         this.announcements = new LateAnnouncements(virtualIp.announcements()::announceAgain, this::awaitsPeers);
         this.reverted = new RevertedChunkReporter(this, tailer, firstVersion, virtualIp.endpoint(), cluster.history());
-        this.mounts = new MountMonitor(
-                virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), chunks.hostNames());
+        this.mounts = new MountMonitor(virtualIp.endpoint(), master().interposer(), recovery.formerPeers(), hostNames);
         // The recovery is cancelled before the deletions are forgotten, because it would then enable the chunk jobs.
         this.leadership = new Leadership(
                 closed,
@@ -190,14 +192,15 @@ public final class ActiveMaster implements AutoCloseable {
             LeaderContext context) {
         var closed = new CountDownLatch(1);
         context.deletions().startServing(BootClock.nanos());
-        ChunkTasks chunks = ChunkTasks.of(promoted, previous.chunks(), settings, context, closed);
+        HostNames hostNames = HostNames.using(context.cluster().members());
+        ChunkTasks chunks = ChunkTasks.of(promoted, previous.chunks(), settings, context, hostNames, closed);
         // The placeholders outlast the leadership, because mfsmaster may run jobs until it has stopped.
         var _ = promoted.master()
                 .stopped()
-                .thenRun(() -> Workers.startVirtual("close-placeholders", chunks.placeholders()::close));
+                .thenRun(() -> Workers.startVirtual("close-placeholders", chunks::closePlaceholders));
         recovery.start(previous, chunks); // First, because the clients are waiting.
 
-        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, settings, context, closed);
+        var active = new ActiveMaster(promoted, firstSegment, recovery, chunks, hostNames, settings, context, closed);
         active.undrain(); // The takeover tried to unblock clients only once; this retries.
         active.leadership.start();
         active.registerProblemSources();
@@ -207,16 +210,12 @@ public final class ActiveMaster implements AutoCloseable {
 
     private List<Entry> tasks() {
         Interposer interposer = master().interposer();
-        var deferrals = new DeferralLoop(interposer, context.deletions(), recovery.pacing(), chunks.moving());
-        var wakeup = new ChunkserverWakeup(connections::listChunkservers, context.chunkservers());
+        var wakeup = new ChunkserverWakeup(connections, context.chunkservers());
         LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
-        List<Entry> tasks = new ArrayList<>(List.of(
-                new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
-                new Entry("poll-deletions", Kind.OPTIONAL, chunks.verifier()),
-                new Entry("chunk-monitor", Kind.VIRTUAL, chunks.monitor()),
-                new Entry("unverified-chunks", Kind.VIRTUAL, chunks.unverified()),
+        List<Entry> tasks = new ArrayList<>(chunks.entries(interposer, recovery.pacing()));
+        tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
-                new Entry("host-names", Kind.BACKGROUND, chunks.hostNames()),
+                new Entry("host-names", Kind.BACKGROUND, hostNames),
                 new Entry("announce-again", Kind.VIRTUAL, announcements),
                 new Entry("changelog-tailer", Kind.ESSENTIAL, tailer),
                 new Entry("disk-reserve", Kind.OPTIONAL, reserve),
@@ -284,11 +283,13 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Returns the mfsmaster process, which runs under the guard. */
+    @Override
     public GuardedMaster master() {
         return promoted.master();
     }
 
     /** Returns the replica directory that mfsmaster uses as its data directory. */
+    @Override
     public Path directory() {
         return promoted.replica().directory();
     }
@@ -297,6 +298,7 @@ public final class ActiveMaster implements AutoCloseable {
      * Returns the changelog files that other nodes can fetch from: the replica's changelog, followed by the segments of
      * the leader log.
      */
+    @Override
     public List<ChangelogFile> changelogs() {
         return Stream.concat(Stream.of(promoted.changelog()), logSegments.segments().stream())
                 .toList();
@@ -326,11 +328,13 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Returns the leader's log position. */
+    @Override
     public Position position() {
         return new Position(lineage.epoch(), logSegments.nextVersion());
     }
 
     /** Returns the lineage, whose last epoch is the one being served. */
+    @Override
     public Lineage lineage() {
         return lineage;
     }
@@ -399,6 +403,7 @@ public final class ActiveMaster implements AutoCloseable {
     }
 
     /** Returns the epoch in which this node took over. Unlike the epoch of {@link #lineage}, it never changes. */
+    @Override
     public long takeoverEpoch() {
         return takeoverEpoch;
     }
@@ -410,9 +415,7 @@ public final class ActiveMaster implements AutoCloseable {
 
     /** Returns the latest description of the file system. Does not block. */
     public FileSystemStatus fileSystem() {
-        Optional<ChunkHealth.Report> report = chunks.monitor().report();
-        return new FileSystemStatus(
-                report.map(ChunkHealth.Report::chunkservers), mounts.mounts(), report.map(ChunkHealth.Report::chunks));
+        return chunks.fileSystem(mounts.mounts());
     }
 
     /** Applies a synchronous replication mode. The operator can change the mode while this node is serving. */

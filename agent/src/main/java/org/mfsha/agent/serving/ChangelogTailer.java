@@ -28,7 +28,7 @@ import org.mfsha.moosefs.wire.MetaloggerEvent;
  * switches permanently to a metalogger connection. mfsmaster keeps the entries of the last 30 minutes in memory.
  * Thread-safe.
  */
-final class ChangelogTailer implements LeaderTask, AutoCloseable {
+public final class ChangelogTailer implements LeaderTask, AutoCloseable {
     private static final Logger LOG = System.getLogger(ChangelogTailer.class.getName());
     /** Not critical for latency: only a switchover waits for the leader log, and it polls explicitly. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -63,7 +63,7 @@ final class ChangelogTailer implements LeaderTask, AutoCloseable {
      * @param master the address of mfsmaster's metalogger port
      * @param onAdvanced runs after new entries have been appended to the leader log
      */
-    ChangelogTailer(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
+    public ChangelogTailer(Path directory, InetSocketAddress master, LeaderLog leaderLog, Runnable onAdvanced) {
         this.directory = directory;
         this.master = master;
         this.leaderLog = leaderLog;
@@ -93,12 +93,12 @@ final class ChangelogTailer implements LeaderTask, AutoCloseable {
      * Records the next version that mfsmaster has reported. Any earlier entry that is not in its changelog file by now
      * was never written. Does not block.
      */
-    void recordMasterVersion(long next) {
+    public void recordMasterVersion(long next) {
         masterNextVersion.accumulateAndGet(next, Math::max);
     }
 
     /** Returns whether entries were missing from mfsmaster's changelog file or could not be copied from it. */
-    boolean isFileIncomplete() {
+    public boolean isFileIncomplete() {
         return incomplete;
     }
 
@@ -106,7 +106,7 @@ final class ChangelogTailer implements LeaderTask, AutoCloseable {
      * Copies the new entries from the changelog file. Returns the metalogger stream if this or an earlier call had to
      * fall back to it, and otherwise empty.
      */
-    synchronized Optional<ChangelogStream> poll() {
+    public synchronized Optional<ChangelogStream> poll() {
         if (closed || fallbackStream.isPresent()) {
             return fallbackStream;
         }
@@ -148,7 +148,7 @@ final class ChangelogTailer implements LeaderTask, AutoCloseable {
      *     entries directly from mfsmaster.
      * @throws IOException if entries keep arriving or mfsmaster does not reply
      */
-    long drain(long deadlineNanos) throws IOException, InterruptedException {
+    public long drain(long deadlineNanos) throws IOException, InterruptedException {
         try (MetaloggerClient client = MetaloggerClient.connect(master)) {
             recordMasterVersion(leaderLog.nextVersion());
             client.registerResume(masterNextVersion.get());

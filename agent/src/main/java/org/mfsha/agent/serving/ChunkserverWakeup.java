@@ -21,7 +21,7 @@ import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
  * (main.c, mainloop, 4.59.2; 3.0.117 checks them every 10 ms). It sends nothing while it waits for the reply to its
  * registration (masterconn.c), so without a client it would wait forever.
  */
-final class ChunkserverWakeup implements LeaderTask {
+public final class ChunkserverWakeup implements LeaderTask {
     private static final Logger LOG = System.getLogger(ChunkserverWakeup.class.getName());
 
     /**
@@ -39,6 +39,11 @@ final class ChunkserverWakeup implements LeaderTask {
     private final Set<String> awake = ConcurrentHashMap.newKeySet();
 
     private long delayMillis;
+
+    /** Creates the task, which takes the list of chunkservers from the monitor. */
+    public ChunkserverWakeup(ConnectionMonitor monitor, KnownChunkservers known) {
+        this(monitor::listChunkservers, known);
+    }
 
     ChunkserverWakeup(ChunkserverWatch.Source source, KnownChunkservers known) {
         this.known = known;

@@ -24,7 +24,7 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * and reports if clients cannot reach this node, or no chunkserver does. {@link #runRound} runs on one thread;
  * {@link #problems} may be called by any thread.
  */
-final class ConnectionMonitor implements LeaderTask {
+public final class ConnectionMonitor implements LeaderTask {
     private static final long BROADCAST_INTERVAL_MILLIS = 1_000;
 
     /**
@@ -56,7 +56,8 @@ final class ConnectionMonitor implements LeaderTask {
     private boolean wasRecovering = true;
     private List<ClientConnection> resetsSuppressedTo = List.of();
 
-    ConnectionMonitor(
+    /** Creates the monitor for one leadership. */
+    public ConnectionMonitor(
             MasterEndpoint endpoint,
             MasterConnections connections,
             MasterFirewall firewall,

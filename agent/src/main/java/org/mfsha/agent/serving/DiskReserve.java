@@ -26,7 +26,7 @@ import org.mfsha.linux.Preallocation;
  * time for a switchover. Entries that are already missing from the file are reported too. Not
  * thread-safe, except for {@link #problems}.
  */
-final class DiskReserve implements LeaderTask {
+public final class DiskReserve implements LeaderTask {
     private static final Logger LOG = System.getLogger(DiskReserve.class.getName());
     /** The amount that mfsmaster writes in ten seconds at full speed. */
     static final long RESERVE_BYTES = 16L << 20;
@@ -57,7 +57,8 @@ final class DiskReserve implements LeaderTask {
      *     preallocation is passed to it only if an earlier one has succeeded on this leader. Otherwise two nodes with
      *     full disks would keep switching over to each other
      */
-    DiskReserve(List<Supplier<Path>> files, BooleanSupplier isIncomplete, Function<String, Optional<String>> report) {
+    public DiskReserve(
+            List<Supplier<Path>> files, BooleanSupplier isIncomplete, Function<String, Optional<String>> report) {
         this.files = files.stream().map(GrowingFile::new).toList();
         this.isIncomplete = isIncomplete;
         this.report = report;

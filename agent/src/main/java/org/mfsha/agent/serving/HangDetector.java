@@ -14,7 +14,7 @@ import org.mfsha.core.history.Lineage;
  * the next master. mfsmaster therefore counts as hung if it neither replies nor uses CPU time; a much longer timeout
  * applies while it uses CPU time. Both timeouts grow exponentially after several consecutive masters have failed.
  */
-final class HangDetector {
+public final class HangDetector {
     /** The timeout for an mfsmaster that uses CPU time, as a multiple of the timeout for an idle one. */
     private static final int BUSY_FACTOR = 200;
 
@@ -37,7 +37,7 @@ final class HangDetector {
      * @param consecutiveFailures the number of consecutive mfsmaster failures that preceded this leadership
      * @param now the time at which mfsmaster started to serve; all times are nanoseconds on the same clock
      */
-    HangDetector(Supplier<Duration> hangTimeout, int consecutiveFailures, long now) {
+    public HangDetector(Supplier<Duration> hangTimeout, int consecutiveFailures, long now) {
         this.hangTimeout = hangTimeout;
         this.consecutiveFailures = consecutiveFailures;
         this.startedAt = now;
@@ -46,7 +46,7 @@ final class HangDetector {
     }
 
     /** Counts the consecutive leaderships at the end of the lineage that started because an mfsmaster failed. */
-    static int countConsecutiveFailures(Lineage lineage) {
+    public static int countConsecutiveFailures(Lineage lineage) {
         int consecutiveFailures = 0;
         for (EpochRecord epoch : lineage.records().reversed()) {
             if (epoch.reason() == EpochRecord.Reason.MASTER_LOST) {
@@ -59,19 +59,20 @@ final class HangDetector {
     }
 
     /** Records a reply. Also used to reset the timer when no reply could be expected. */
-    void recordReply(long now) {
+    public void recordReply(long now) {
         lastReplyAt = now;
     }
 
     /** Records the CPU time that mfsmaster has used so far. An increase counts as progress. */
-    void recordCpuTime(Duration total, long now) {
+    public void recordCpuTime(Duration total, long now) {
         if (total.compareTo(cpuTime) > 0) {
             lastProgressAt = now;
         }
         cpuTime = total;
     }
 
-    Duration timeSinceReply(long now) {
+    /** Returns the time since the last reply. */
+    public Duration timeSinceReply(long now) {
         return Duration.ofNanos(now - lastReplyAt);
     }
 
@@ -81,7 +82,7 @@ final class HangDetector {
     }
 
     /** Returns whether mfsmaster is considered hung. */
-    boolean isHung(long now) {
+    public boolean isHung(long now) {
         // Two consecutive failures may be a coincidence, so doubling starts after the second. Each hour of serving
         // cancels one failure.
         long doublings =

@@ -22,7 +22,7 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * the process exists or that its port accepts connections is not enough: the kernel also accepts connections for a
  * stopped process.
  */
-final class HealthCheck implements LeaderTask, AutoCloseable {
+public final class HealthCheck implements LeaderTask, AutoCloseable {
     private static final Logger LOG = System.getLogger(HealthCheck.class.getName());
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
     /** A probe without a reply is repeated after this time, so that the hang detection runs often enough. */
@@ -50,7 +50,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
     private volatile Optional<Problem> toleratedHang = Optional.empty();
 
     /** Receives the reports of a hang. */
-    interface HangListener {
+    public interface HangListener {
         /** Handles a hang, and returns why mfsmaster is kept running. Returns empty if it is being killed. */
         Optional<String> onHang(String description, Duration lasted);
     }
@@ -67,7 +67,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
      *     not indicate a hang
      * @param onVersion receives the version of mfsmaster's next changelog entry after each reply
      */
-    HealthCheck(
+    public HealthCheck(
             MasterEndpoint endpoint,
             Supplier<Duration> cpuTime,
             Supplier<Duration> hangTimeout,
@@ -90,7 +90,7 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
      * Turns hang detection off or on again. While the lease is lost, mfsmaster is suspended on purpose and cannot
      * reply.
      */
-    void setSuspended(boolean value) {
+    public void setSuspended(boolean value) {
         resetPending = true;
         suspended = value;
     }
@@ -106,12 +106,12 @@ final class HealthCheck implements LeaderTask, AutoCloseable {
     }
 
     /** Returns whether mfsmaster hangs, but killing it would not help yet. */
-    boolean isHangTolerated() {
+    public boolean isHangTolerated() {
         return toleratedHang.isPresent();
     }
 
     /** Returns the time since mfsmaster's last reply if the latest probe failed for any reason, and zero otherwise. */
-    Duration unresponsiveFor() {
+    public Duration unresponsiveFor() {
         return responsive ? Duration.ZERO : Duration.ofNanos(BootClock.nanos() - repliedAt);
     }
 

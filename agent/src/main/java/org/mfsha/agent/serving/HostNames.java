@@ -18,7 +18,7 @@ import org.mfsha.linux.BootClock;
  * until this task has looked it up. The task needs a platform thread, because a lookup would block the carrier of a
  * virtual thread. Thread-safe.
  */
-final class HostNames implements LeaderTask {
+public final class HostNames implements LeaderTask {
     private static final int MAX_CACHED = 1_000;
     private static final long MAX_AGE_NANOS = Duration.ofHours(1).toNanos();
     private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -46,7 +46,7 @@ final class HostNames implements LeaderTask {
     }
 
     /** Uses the names of the members, and the system's resolver. */
-    static HostNames using(Members members) {
+    public static HostNames using(Members members) {
         return new HostNames(
                 address -> members.cluster().nodes().stream()
                         .filter(node -> node.hasAddress(address))
@@ -56,7 +56,7 @@ final class HostNames implements LeaderTask {
     }
 
     /** Returns the best name that is known now for a dotted IPv4 address. */
-    String of(String address) {
+    public String of(String address) {
         return nodes.apply(InetAddress.ofLiteral(address)).orElseGet(() -> cached(address));
     }
 

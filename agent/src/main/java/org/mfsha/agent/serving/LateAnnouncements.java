@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
  * Keeps announcing the virtual IP while a known peer is absent. A host that was cut off during the takeover would
  * otherwise send to the previous leader until its ARP entry expires, which takes up to a minute (arp(7)).
  */
-record LateAnnouncements(Runnable announce, BooleanSupplier awaitsPeers) implements LeaderTask {
+public record LateAnnouncements(Runnable announce, BooleanSupplier awaitsPeers) implements LeaderTask {
     /** The takeover's own announcements last this long. */
     private static final Duration FIRST_DELAY = Duration.ofSeconds(4);
 

@@ -20,14 +20,15 @@ import org.mfsha.moosefs.files.SegmentedChangelog;
  * log. Appending continues after a gap, because later entries are still useful. The gap is reported as a problem until
  * the missing entries are no longer needed. Thread-safe.
  */
-final class LeaderLog implements ChangelogSink {
+public final class LeaderLog implements ChangelogSink {
     private static final Logger LOG = System.getLogger(LeaderLog.class.getName());
 
     private final SegmentedChangelog segments;
     private volatile Optional<String> failure = Optional.empty();
     private volatile long gapBeforeVersion;
 
-    LeaderLog(SegmentedChangelog segments) {
+    /** Creates the log, which appends to the given segments. */
+    public LeaderLog(SegmentedChangelog segments) {
         this.segments = segments;
     }
 
@@ -65,7 +66,7 @@ final class LeaderLog implements ChangelogSink {
     }
 
     /** Records that the entries written so far may not be on disk, and treats them as a gap. */
-    void markUnsynced(String reason) {
+    public void markUnsynced(String reason) {
         recordGap(segments.nextVersion(), reason);
     }
 
@@ -81,7 +82,7 @@ final class LeaderLog implements ChangelogSink {
     }
 
     /** Deletes old segments. The caller guarantees that all entries before {@code version} are stored elsewhere. */
-    void dropBefore(long version) throws IOException {
+    public void dropBefore(long version) throws IOException {
         segments.dropBefore(version);
         if (version >= gapBeforeVersion) {
             gapBeforeVersion = 0;
@@ -89,7 +90,7 @@ final class LeaderLog implements ChangelogSink {
     }
 
     /** Returns a problem if the log cannot be written or has a gap. */
-    Optional<Problem> problem() {
+    public Optional<Problem> problem() {
         Optional<String> gap = Optional.of(gapBeforeVersion)
                 .filter(version -> version > 0)
                 .map(version -> "the leader log is missing entries before version " + version

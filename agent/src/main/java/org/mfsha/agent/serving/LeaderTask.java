@@ -10,7 +10,7 @@ import org.mfsha.agent.cluster.status.ProblemSource;
  * Work that a {@link Leadership} repeats in rounds. It calls all methods except {@link #problems} on the task's own
  * thread.
  */
-interface LeaderTask extends ProblemSource {
+public interface LeaderTask extends ProblemSource {
     /** Returns the delay before the first round. Called again if the task is restarted after a failure. */
     Duration begin();
 

@@ -16,9 +16,9 @@ import org.mfsha.agent.workers.Workers;
  * Starts and ends the tasks that run while this node serves. Each has its own thread, because it may block on a disk or
  * on mfsmaster. Thread-safe.
  */
-final class Leadership implements AutoCloseable {
+public final class Leadership implements AutoCloseable {
     /** Determines a task's thread, and the consequence of an uncaught exception; see {@link Workers}. */
-    enum Kind {
+    public enum Kind {
         /** A failure terminates the agent. */
         ESSENTIAL,
         /** A failure is reported, and the task is restarted. */
@@ -30,7 +30,7 @@ final class Leadership implements AutoCloseable {
     }
 
     /** A task with the name of its thread. */
-    record Entry(String name, Kind kind, LeaderTask task) {}
+    public record Entry(String name, Kind kind, LeaderTask task) {}
 
     private final CountDownLatch ended;
     private final List<Entry> tasks;
@@ -41,14 +41,14 @@ final class Leadership implements AutoCloseable {
      * @param ended released by {@link #close}; work that a task has started can wait for it as well
      * @param closingSteps run by {@link #close} in this order, even if one of them fails
      */
-    Leadership(CountDownLatch ended, List<Entry> tasks, List<Closeable> closingSteps) {
+    public Leadership(CountDownLatch ended, List<Entry> tasks, List<Closeable> closingSteps) {
         this.ended = ended;
         this.tasks = List.copyOf(tasks);
         this.closingSteps = List.copyOf(closingSteps);
     }
 
     /** Lists the problems of all tasks and of the other sources until {@link #close}. Must be called only once. */
-    void register(ProblemRegistry registry, ProblemSource... others) {
+    public void register(ProblemRegistry registry, ProblemSource... others) {
         ProblemSource[] sources = Stream.concat(tasks.stream().map(Entry::task), Stream.of(others))
                 .toArray(ProblemSource[]::new);
         registry.register(sources);
@@ -56,7 +56,7 @@ final class Leadership implements AutoCloseable {
     }
 
     /** Starts all tasks. Must be called only once. */
-    void start() {
+    public void start() {
         for (Entry entry : tasks) {
             Workers.Task loop = () -> run(entry.task());
             switch (entry.kind()) {

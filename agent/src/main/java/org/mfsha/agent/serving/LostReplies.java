@@ -12,9 +12,9 @@ import org.mfsha.moosefs.wire.MooseConstants;
  * command was discarded has no valid copy. The recovery after a switchover ends both. Performs no I/O. Times are
  * nanoseconds on {@code CLOCK_BOOTTIME}. Not thread-safe.
  */
-final class LostReplies {
+public final class LostReplies {
     /** The longest time between two calls of {@link #needsRecovery}. */
-    static final Duration INTERVAL = Duration.ofMillis(250);
+    public static final Duration INTERVAL = Duration.ofMillis(250);
 
     /** The peers' timeout, less the time since their last keep-alive, and a margin. */
     private static final long MAX_SILENCE =
@@ -33,7 +33,7 @@ final class LostReplies {
      *
      * @param hung whether mfsmaster hangs, for example while it writes the entry for a request to a stalled disk
      */
-    boolean needsRecovery(ReplyControl.Observation observed, boolean hung, long now) {
+    public boolean needsRecovery(ReplyControl.Observation observed, boolean hung, long now) {
         Optional<Long> heldSince = observed.heldSinceNanos();
         // An inactive interposer reports the time 0.
         boolean silent = observed.polledAtNanos() != 0 && now - observed.polledAtNanos() >= MAX_SILENCE;

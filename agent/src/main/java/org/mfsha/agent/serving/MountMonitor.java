@@ -31,7 +31,7 @@ import org.mfsha.moosefs.wire.SessionList.Session;
  * Polls mfsmaster for its sessions, and passes them to {@link MountHealth} and {@link AbsentPeers}. The interval grows
  * with mfsmaster's work for the list. {@link #runRound} runs on one thread; any thread may call the other methods.
  */
-final class MountMonitor implements LeaderTask {
+public final class MountMonitor implements LeaderTask {
     private static final Logger LOG = System.getLogger(MountMonitor.class.getName());
 
     /** More than twice the interval at which a refused mount tries again. */
@@ -53,7 +53,8 @@ final class MountMonitor implements LeaderTask {
     /** The sessions that were disconnected in the first list after the takeover. */
     private volatile Optional<Map<Long, Session>> late = Optional.empty();
 
-    MountMonitor(MasterEndpoint endpoint, Interposer interposer, FormerPeers former, HostNames names) {
+    /** Creates the monitor, which also awaits the peers of the previous leader. */
+    public MountMonitor(MasterEndpoint endpoint, Interposer interposer, FormerPeers former, HostNames names) {
         this.endpoint = endpoint;
         this.interposer = interposer;
         this.names = names;
@@ -129,18 +130,18 @@ final class MountMonitor implements LeaderTask {
     }
 
     /** Returns the mounts; empty unless the latest poll has succeeded. */
-    Optional<PeerCounts> mounts() {
+    public Optional<PeerCounts> mounts() {
         return mounts;
     }
 
     /** Returns the host and the mount point of a session that did not reconnect at once after the takeover. */
-    Optional<String> nameOf(long session) {
+    public Optional<String> nameOf(long session) {
         return late.map(sessions -> sessions.get(session))
                 .map(found -> names.of(found.address()) + ":" + found.mountPoint());
     }
 
     /** See {@link AbsentPeers#awaitsPeers}. */
-    boolean awaitsPeers() {
+    public boolean awaitsPeers() {
         return absentPeers.awaitsPeers();
     }
 

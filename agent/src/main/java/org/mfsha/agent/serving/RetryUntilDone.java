@@ -20,7 +20,7 @@ import org.mfsha.agent.workers.Workers;
  * nftables is busy. Each operation is retried until it succeeds or this node stops serving. Until then, it is reported
  * to the operator as a problem. Thread-safe.
  */
-final class RetryUntilDone {
+public final class RetryUntilDone {
     private static final Logger LOG = System.getLogger(RetryUntilDone.class.getName());
     private static final long RETRY_MILLIS = 200;
     private static final String REMEDY = "the agent is retrying; if the problem remains, run `mfsha switchover`";
@@ -29,12 +29,12 @@ final class RetryUntilDone {
     private final Map<String, Problem> failures = new ConcurrentHashMap<>();
 
     /** A single attempt at an operation. */
-    interface Attempt {
+    public interface Attempt {
         void run() throws IOException;
     }
 
     /** @param stopped is released when this node stops serving */
-    RetryUntilDone(CountDownLatch stopped) {
+    public RetryUntilDone(CountDownLatch stopped) {
         this.stopped = stopped;
     }
 
@@ -44,7 +44,7 @@ final class RetryUntilDone {
      *
      * @param problem describes the problem while the operation fails; a clause without final punctuation
      */
-    void run(String problem, Attempt attempt) throws InterruptedException {
+    public void run(String problem, Attempt attempt) throws InterruptedException {
         run(ProblemId.TASK_FAILED, problem, attempt);
     }
 
@@ -67,7 +67,7 @@ final class RetryUntilDone {
      * Runs an operation in the background after a delay, and retries it until it succeeds, as
      * {@link #run(String, Attempt)} does.
      */
-    void runAfter(Duration delay, String problem, Attempt attempt) {
+    public void runAfter(Duration delay, String problem, Attempt attempt) {
         start(delay, ProblemId.TASK_FAILED, problem, attempt);
     }
 
@@ -75,7 +75,7 @@ final class RetryUntilDone {
      * Runs an operation in the background and retries it until it succeeds. Clients are waiting for the operation, so a
      * failure is reported as an outage.
      */
-    void unblockClients(String problem, Attempt attempt) {
+    public void unblockClients(String problem, Attempt attempt) {
         start(Duration.ZERO, ProblemId.CLIENTS_BLOCKED, problem, attempt);
     }
 
@@ -88,7 +88,7 @@ final class RetryUntilDone {
     }
 
     /** Returns a problem for each operation that is currently failing. */
-    List<Problem> problems() {
+    public List<Problem> problems() {
         return failures.values().stream()
                 .sorted(Comparator.comparing(Problem::message))
                 .toList();

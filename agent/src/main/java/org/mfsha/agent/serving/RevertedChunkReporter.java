@@ -3,6 +3,7 @@ package org.mfsha.agent.serving;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -12,8 +13,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.mfsha.agent.cluster.TakeoverHistory;
 import org.mfsha.agent.cluster.status.RevertedChunks;
+import org.mfsha.agent.master.GuardedMaster;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.workers.Failures;
+import org.mfsha.core.history.Lineage;
+import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogFile;
 import org.mfsha.moosefs.files.MetadataFile;
@@ -29,13 +33,13 @@ import org.mfsha.moosefs.wire.MasterProbe;
  * to this leader's record in the history. A chunk is recorded at once, and marked as harmless afterwards if
  * {@link AcceptanceCheck} proves that, so the report stays if this node fails during the check.
  */
-final class RevertedChunkReporter implements LeaderTask {
+public final class RevertedChunkReporter implements LeaderTask {
     private static final Logger LOG = System.getLogger(RevertedChunkReporter.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final int READ_BYTES = 1 << 20;
 
-    private final ActiveMaster serving;
+    private final Leader serving;
     private final ChangelogTailer tailer;
     private final long firstVersion;
     private final MasterEndpoint endpoint;
@@ -49,9 +53,30 @@ final class RevertedChunkReporter implements LeaderTask {
     private long older;
     private long newer;
 
+    /** The serving mfsmaster and its log. */
+    public interface Leader {
+        /** Returns the mfsmaster process. */
+        GuardedMaster master();
+
+        /** Returns mfsmaster's data directory. */
+        Path directory();
+
+        /** Returns the replica's changelog, followed by the segments of the leader log. */
+        List<ChangelogFile> changelogs();
+
+        /** Returns the log position. */
+        Position position();
+
+        /** Returns the lineage, whose last epoch is the one being served. */
+        Lineage lineage();
+
+        /** Returns the epoch in which this node took over. */
+        long takeoverEpoch();
+    }
+
     /** Creates the reporter for the mfsmaster whose first changelog entry has the version {@code firstVersion}. */
-    RevertedChunkReporter(
-            ActiveMaster serving,
+    public RevertedChunkReporter(
+            Leader serving,
             ChangelogTailer tailer,
             long firstVersion,
             MasterEndpoint endpoint,

@@ -17,18 +17,18 @@ import org.mfsha.moosefs.files.MetadataException;
  * <p>mfsmaster replies to clients before it sends entries to metaloggers (matoclserv and matomlserv run in one loop),
  * so a few acknowledged entries may exist only in that file.
  */
-final class Salvage {
+public final class Salvage {
     private static final Logger LOG = System.getLogger(Salvage.class.getName());
 
     private Salvage() {}
 
     /** Appends an entry if it has the next version, and returns the outcome. */
-    interface Appender {
+    public interface Appender {
         ChangelogFile.AppendResult append(ChangelogEntry line) throws IOException;
     }
 
     /** Appends the entries from a failed mfsmaster's data directory that the given changelog does not have yet. */
-    static void appendTail(Path directory, ChangelogFile changelog) throws IOException {
+    public static void appendTail(Path directory, ChangelogFile changelog) throws IOException {
         appendTail(directory, changelog::nextVersion, changelog::append);
     }
 
@@ -37,7 +37,7 @@ final class Salvage {
      *
      * @param nextVersion supplies the version of the next entry to append
      */
-    static void appendTail(Path directory, LongSupplier nextVersion, Appender appender) throws IOException {
+    public static void appendTail(Path directory, LongSupplier nextVersion, Appender appender) throws IOException {
         long before = nextVersion.getAsLong();
         try (ChangelogFollower reader = ChangelogFollower.from(directory, before)) {
             for (List<ChangelogEntry> lines = reader.next(); !lines.isEmpty(); lines = reader.next()) {

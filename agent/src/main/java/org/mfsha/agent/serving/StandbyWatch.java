@@ -29,7 +29,7 @@ import org.mfsha.linux.net.Interposer;
  * Drives {@link SyncReplication}: checks the standbys periodically, passes its proposals to the core, and keeps a
  * subscription to the acknowledgements of each other candidate.
  */
-final class StandbyWatch implements LeaderTask {
+public final class StandbyWatch implements LeaderTask {
     private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
     private static final long RETRY_MILLIS = 100;
@@ -49,7 +49,7 @@ final class StandbyWatch implements LeaderTask {
      * @param epoch supplies the current epoch
      * @param closed released when this node stops serving
      */
-    StandbyWatch(
+    public StandbyWatch(
             SyncReplication sync,
             Interposer interposer,
             Members members,

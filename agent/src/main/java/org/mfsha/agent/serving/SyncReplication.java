@@ -84,7 +84,7 @@ public final class SyncReplication {
      * @param mode the mode that was passed to {@link #prepareTakeover}
      * @param firstVersion the version of the first entry that mfsmaster writes
      */
-    SyncReplication(Mode mode, long firstVersion, ReplyControl replies, long now) {
+    public SyncReplication(Mode mode, long firstVersion, ReplyControl replies, long now) {
         this.replies = replies;
         this.standbys = new SynchronousStandbys(mode, ACK_TIMEOUT.toNanos(), firstVersion);
         this.nextVersion = firstVersion;
@@ -122,7 +122,7 @@ public final class SyncReplication {
     }
 
     /** Applies a mode that the operator has changed. */
-    synchronized void setMode(Mode mode) {
+    public synchronized void setMode(Mode mode) {
         decide(end -> {
             standbys.setMode(mode, end);
             return true;
@@ -130,7 +130,7 @@ public final class SyncReplication {
     }
 
     /** Returns whether acknowledgements are needed: the mode is not off, or a standby is still synchronous. */
-    synchronized boolean needsAcks() {
+    public synchronized boolean needsAcks() {
         return !standbys.isDisabled();
     }
 
@@ -160,7 +160,7 @@ public final class SyncReplication {
     }
 
     /** Applies the core's report that a quorum has recorded the in-sync set. */
-    synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
+    public synchronized void onInSyncSetAgreed(Set<NodeId> awaited) {
         Set<NodeId> after = decide(_ -> {
             standbys.onAgreed(awaited);
             return standbys.synchronous();
@@ -207,7 +207,7 @@ public final class SyncReplication {
     }
 
     /** Returns the time since which the oldest held reply has waited, or empty if none is held. Does not block. */
-    Optional<Long> heldSinceNanos() {
+    public Optional<Long> heldSinceNanos() {
         return replies.observe().heldSinceNanos();
     }
 
@@ -215,7 +215,7 @@ public final class SyncReplication {
      * Returns for how long the oldest reply has been held while mfsmaster is working. Returns empty if none is held, or
      * if mfsmaster has not returned to its main loop, because a hang must not be mistaken for a slow standby.
      */
-    Optional<Duration> waitForStandbys(long now) {
+    public Optional<Duration> waitForStandbys(long now) {
         ReplyControl.Observation observed = replies.observe();
         return now - observed.polledAtNanos() < MAIN_LOOP_TIMEOUT.toNanos()
                 ? observed.heldSinceNanos().map(since -> Duration.ofNanos(now - since))
@@ -223,12 +223,12 @@ public final class SyncReplication {
     }
 
     /** Returns the recent mean time that a reply was held, or empty if there were no replies or the mode is off. */
-    synchronized Optional<Long> meanReplyWaitMicros() {
+    public synchronized Optional<Long> meanReplyWaitMicros() {
         return meanWaitMicros;
     }
 
     /** Returns a problem if strict mode is blocking clients indefinitely. */
-    Optional<Problem> problem(long now) {
+    public Optional<Problem> problem(long now) {
         return waitForStandbys(now)
                 .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
                 .map(_ -> ProblemId.CLIENTS_BLOCKED.problem(
@@ -238,7 +238,7 @@ public final class SyncReplication {
     }
 
     /** Returns a problem about each standby that slows the clients, or is left out for that reason. */
-    synchronized List<Problem> slowStandbys() {
+    public synchronized List<Problem> slowStandbys() {
         List<Problem> problems = new ArrayList<>();
         for (NodeId standby : slots) {
             String effect = loggedStandbys.contains(standby) ? "which slows all clients" : "so it is not synchronous";

@@ -121,7 +121,8 @@ public record TakeoverRequest(
         return lineage.beforeLatestLog().last().map(epoch -> epoch.leader().name());
     }
 
-    EpochRecord.Reason reason() {
+    /** Returns why the epoch of this takeover was started. */
+    public EpochRecord.Reason reason() {
         return lineage.latestLogStart().orElseThrow().reason();
     }
 

@@ -118,6 +118,12 @@ final class ArchitectureTest {
                 .layer("infrastructure")
                 .definedBy(
                         "..agent.cluster..",
+                        "..agent.messages",
+                        "..agent.requests",
+                        "..agent.transport",
+                        "..agent.crypto",
+                        "..agent.control",
+                        "..agent.status",
                         "..agent.master..",
                         "..agent.storage..",
                         "..agent.config..",
