@@ -4,7 +4,7 @@
  *
  * main.c     commands, options, output and exit status
  * config.c   finds the control socket in the same way as ConfigReader.readControlSocket
- * control.c  sends one request and reads the reply (package org.mfsha.agent.cluster.rpc)
+ * control.c  sends one request and reads the reply (package org.mfsha.agent.control)
  *
  * Every buffer has a fixed size and every wait has a timeout. Any failure ends the program with an error message.
  */

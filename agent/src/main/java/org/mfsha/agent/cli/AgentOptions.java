@@ -4,15 +4,15 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.mfsha.agent.cli.setup.NodeLeave;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.ControlClient;
-import org.mfsha.agent.cluster.rpc.ControlException;
-import org.mfsha.agent.cluster.rpc.OperationType;
-import org.mfsha.agent.cluster.status.RiskRule;
-import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.ControlClient;
+import org.mfsha.agent.control.ControlException;
+import org.mfsha.agent.control.OperationType;
+import org.mfsha.agent.status.RiskRule;
+import org.mfsha.agent.status.Status;
 import picocli.CommandLine.Option;
 
 /**

@@ -10,11 +10,11 @@ import org.mfsha.agent.admin.doctor.ClusterChecks;
 import org.mfsha.agent.admin.doctor.ConfigurationCheck;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.HostChecks;
-import org.mfsha.agent.cluster.rpc.ControlClient;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.control.ControlClient;
+import org.mfsha.agent.status.RecordJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
-import org.mfsha.agent.cluster.status.ChunkCounts;
-import org.mfsha.agent.cluster.status.FileSystemStatus;
-import org.mfsha.agent.cluster.status.PeerCounts;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.status.ChunkCounts;
+import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.PeerCounts;
+import org.mfsha.agent.status.RecordJson;
 
 /** Formats the lines of the status about the file system. Their number does not grow with the size of the site. */
 record FileSystemText(AnsiStyle style) {

@@ -2,8 +2,8 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.time.Instant;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.NewClusterPreview;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.status.NewClusterPreview;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 

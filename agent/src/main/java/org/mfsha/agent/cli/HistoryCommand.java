@@ -4,11 +4,11 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.LostChangeList;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.status.Verification;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.status.LostChangeList;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.status.Verification;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -2,9 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.crypto.ClusterKey;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 

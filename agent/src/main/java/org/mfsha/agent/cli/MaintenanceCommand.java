@@ -2,9 +2,9 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.util.List;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.status.Disruption;
-import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.status.Disruption;
+import org.mfsha.agent.status.Risk;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

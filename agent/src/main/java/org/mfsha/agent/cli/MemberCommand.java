@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
-import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.control.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Risk;
+import org.mfsha.agent.status.Risk;
 import picocli.CommandLine.Option;
 
 /** Provides the option with which the operator accepts an outage. It has no effect on any other check. */

@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.control.Api;
 import picocli.CommandLine.Command;
 
 @Command(

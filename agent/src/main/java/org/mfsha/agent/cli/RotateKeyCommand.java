@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.crypto.ClusterKey;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
 import picocli.CommandLine.Command;
 
 @Command(

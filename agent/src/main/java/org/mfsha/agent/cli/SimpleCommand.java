@@ -1,7 +1,7 @@
 package org.mfsha.agent.cli;
 
 import java.time.Duration;
-import org.mfsha.agent.cluster.rpc.OperationType;
+import org.mfsha.agent.control.OperationType;
 
 /**
  * Base class for commands that run one agent operation and print its result.

@@ -2,7 +2,7 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.rpc.Api;
+import org.mfsha.agent.control.Api;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

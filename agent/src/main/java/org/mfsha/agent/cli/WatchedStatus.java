@@ -3,7 +3,7 @@ package org.mfsha.agent.cli;
 import java.time.LocalTime;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.status.Status;
 
 /**
  * Renders the screen of {@code mfsha status --watch}. While the agent is unreachable, shows the error and the last

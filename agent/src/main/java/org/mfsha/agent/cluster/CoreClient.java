@@ -5,7 +5,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;
 import org.mfsha.core.protocol.Action;

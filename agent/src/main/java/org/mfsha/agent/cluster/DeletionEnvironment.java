@@ -1,8 +1,8 @@
 package org.mfsha.agent.cluster;
 
 import java.util.List;
-import org.mfsha.agent.cluster.codec.PeerMessage;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.messages.PeerMessage;
 import org.mfsha.core.NodeId;
 
 /** Connects the record of deletions to the membership, the core's view and the network. Thread-safe. */

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
 
 /**

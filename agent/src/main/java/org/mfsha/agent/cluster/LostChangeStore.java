@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.LostChangeList.Change;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.status.LostChangeList.Change;
+import org.mfsha.agent.status.RecordJson;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 

@@ -1,8 +1,8 @@
 package org.mfsha.agent.cluster;
 
 import java.io.IOException;
-import org.mfsha.agent.cluster.requests.Requester;
-import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.core.NodeId;

@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.mfsha.agent.cluster.requests.Requests.Report;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.requests.Requests.Report;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.Problem;
 import org.mfsha.linux.BootClock;
 
 /**

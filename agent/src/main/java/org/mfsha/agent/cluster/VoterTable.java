@@ -5,12 +5,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.messages.PeerMessage.VoterReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.protocol.Action.VoterState;
 import org.mfsha.linux.BootClock;
 

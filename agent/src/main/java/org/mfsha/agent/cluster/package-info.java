@@ -11,11 +11,11 @@
  * <p>The subpackages are:
  *
  * <ul>
- *   <li>{@link org.mfsha.agent.cluster.codec}: serialization of the messages between agents.
- *   <li>{@link org.mfsha.agent.cluster.transport}: UDP and TCP transport for these messages.
- *   <li>{@link org.mfsha.agent.cluster.crypto}: their encryption and authentication.
- *   <li>{@link org.mfsha.agent.cluster.rpc}: the control socket between CLI commands and the local agent.
- *   <li>{@link org.mfsha.agent.cluster.status}: the cluster status, as records, text and JSON.
+ *   <li>{@link org.mfsha.agent.messages}: serialization of the messages between agents.
+ *   <li>{@link org.mfsha.agent.transport}: UDP and TCP transport for these messages.
+ *   <li>{@link org.mfsha.agent.crypto}: their encryption and authentication.
+ *   <li>{@link org.mfsha.agent.control}: the control socket between CLI commands and the local agent.
+ *   <li>{@link org.mfsha.agent.status}: the cluster status, as records, text and JSON.
  * </ul>
  */
 package org.mfsha.agent.cluster;

@@ -8,7 +8,6 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.transport.Link;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
@@ -19,6 +18,7 @@ import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.replication.stream.AckService;
 import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.ReplicationStream;
+import org.mfsha.agent.transport.Link;
 import org.mfsha.core.replica.KnownLeader;
 import org.mfsha.moosefs.wire.Route;
 

@@ -10,13 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.backup.archive.ActiveFiles;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Members;
-import org.mfsha.agent.cluster.requests.Replies;
-import org.mfsha.agent.cluster.requests.ReplyWriter;
-import org.mfsha.agent.cluster.requests.Requester;
-import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.master.Charts;
 import org.mfsha.agent.master.MasterLauncher;
 import org.mfsha.agent.replication.loading.UnmanagedMaster;
+import org.mfsha.agent.requests.Replies;
+import org.mfsha.agent.requests.ReplyWriter;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.replication.state.ReplicaLifecycle;

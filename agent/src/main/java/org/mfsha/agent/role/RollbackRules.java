@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Optional;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Timeline;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.TakeoverRecord;
 
 /** Decides whether a {@link Rollback} may run, from which files, and whether it has succeeded. Performs no I/O. */
 final class RollbackRules {

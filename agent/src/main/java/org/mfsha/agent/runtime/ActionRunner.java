@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.mfsha.agent.replication.StandbyController;
 import org.mfsha.agent.role.LeaderController;
 import org.mfsha.agent.role.ReplicaController;
-import org.mfsha.agent.serving.TakeoverRequest;
+import org.mfsha.agent.serving.promotion.TakeoverRequest;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;

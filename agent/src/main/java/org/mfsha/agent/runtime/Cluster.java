@@ -16,11 +16,11 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.StepDown;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.status.ProblemRegistry;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.replication.CandidateHost;
 import org.mfsha.agent.role.ReplicaController;
-import org.mfsha.agent.serving.LeaderContext;
+import org.mfsha.agent.serving.tasks.LeaderContext;
+import org.mfsha.agent.status.ProblemRegistry;
 import org.mfsha.core.replica.Eligibility.Condition;
 
 /**

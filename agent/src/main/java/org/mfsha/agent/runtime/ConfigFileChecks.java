@@ -11,11 +11,11 @@ import org.mfsha.agent.admin.doctor.Check;
 import org.mfsha.agent.admin.doctor.ConfigurationCheck;
 import org.mfsha.agent.admin.doctor.EmergencySavesCheck;
 import org.mfsha.agent.admin.doctor.MasterConfigCheck;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemSource;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
 import org.mfsha.agent.config.ConfigReader;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemSource;
 
 /** Checks this host's configuration files, and the directories that they name. Thread-safe. */
 final class ConfigFileChecks implements ProblemSource {

@@ -9,14 +9,14 @@ import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.RecoveryTracker;
 import org.mfsha.agent.cluster.VoterTable;
-import org.mfsha.agent.cluster.codec.PauseNotice;
-import org.mfsha.agent.cluster.codec.PeerMessage;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SharedSettings;
+import org.mfsha.agent.messages.PauseNotice;
+import org.mfsha.agent.messages.PeerMessage;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.messages.PeerStatus;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.Role;
 import org.mfsha.linux.BootClock;
 
 /** Publishes this node's report, sends its heartbeats, and records the takeovers of all nodes. Not thread-safe. */

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.status.RecoveryStatus;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.status.RecoveryStatus;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.linux.net.TcpConnections;
 import org.mfsha.moosefs.wire.ChunkserverList;
 

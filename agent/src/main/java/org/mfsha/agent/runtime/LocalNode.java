@@ -12,13 +12,13 @@ import org.mfsha.agent.admin.operations.Maintenance;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.backup.verify.VerifyService;
-import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
-import org.mfsha.agent.cluster.requests.Requests.ControlLine;
-import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.status.ArchiveStatus;
-import org.mfsha.agent.cluster.status.NodeReport.Serving;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.control.OperationTable;
+import org.mfsha.agent.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.requests.Requests.ControlLine;
 import org.mfsha.agent.role.ReplicaReport;
+import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.election.Coordinator;
 

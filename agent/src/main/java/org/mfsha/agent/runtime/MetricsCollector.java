@@ -7,8 +7,8 @@ import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Status;
 import org.mfsha.core.NodeId;
 
 /** Collects the data for the HTTP server: the cluster status and additional metrics. Thread-safe. */

@@ -9,7 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.mfsha.agent.cluster.DiskProbe;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.replica.StepDownPolicy.Write;
 import org.mfsha.linux.ServiceManager;

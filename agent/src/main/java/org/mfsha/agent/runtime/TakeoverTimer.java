@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.mfsha.agent.serving.PhaseTimer;
+import org.mfsha.agent.serving.promotion.PhaseTimer;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.linux.BootClock;
 

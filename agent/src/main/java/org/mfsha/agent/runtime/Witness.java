@@ -8,16 +8,16 @@ import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Network;
 import org.mfsha.agent.cluster.StepDown;
-import org.mfsha.agent.cluster.requests.RequestHandlers;
-import org.mfsha.agent.cluster.requests.RequestHandlers.StreamingHandler;
-import org.mfsha.agent.cluster.requests.Requests;
-import org.mfsha.agent.cluster.requests.Requests.ControlLine;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.transport.StreamServer;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.control.OperationTable;
+import org.mfsha.agent.requests.RequestHandlers;
+import org.mfsha.agent.requests.RequestHandlers.StreamingHandler;
+import org.mfsha.agent.requests.Requests;
+import org.mfsha.agent.requests.Requests.ControlLine;
+import org.mfsha.agent.transport.StreamServer;
 import org.mfsha.core.NodeKind;
 
 /** A node that only votes. It has no metadata, and executes no operations for other nodes. */

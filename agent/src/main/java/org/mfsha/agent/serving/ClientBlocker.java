@@ -2,6 +2,7 @@ package org.mfsha.agent.serving;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
+import org.mfsha.agent.serving.tasks.RetryUntilDone;
 
 /**
  * Blocks all clients during a switchover, and unblocks them if the switchover is cancelled. Unblocking is retried until

@@ -24,14 +24,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.Main;
-import org.mfsha.agent.cluster.rpc.ControlClient;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.control.ControlClient;
 import org.mfsha.agent.master.standby.Standby;
 import org.mfsha.agent.role.Takeover;
 import org.mfsha.agent.runtime.DaemonProcess;
-import org.mfsha.agent.serving.GateOpening;
-import org.mfsha.agent.serving.LeaderContext;
+import org.mfsha.agent.serving.promotion.GateOpening;
+import org.mfsha.agent.serving.tasks.LeaderContext;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogOperation;
 import org.mfsha.moosefs.files.DurableFile;
@@ -157,9 +157,9 @@ final class ArchitectureTest {
                         "..agent.cli",
                         "..agent.config",
                         "..agent.admin.http",
-                        "..agent.cluster.rpc",
-                        "..agent.cluster.crypto",
-                        "..agent.cluster.transport")
+                        "..agent.control",
+                        "..agent.crypto",
+                        "..agent.transport")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
@@ -171,7 +171,7 @@ final class ArchitectureTest {
                         "..agent.replication..",
                         "..agent.backup.verify",
                         "..agent.cluster",
-                        "..agent.cluster.codec",
+                        "..agent.messages",
                         "..agent.master..",
                         "..agent.storage")
                 .check(ALL);
@@ -363,7 +363,7 @@ final class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.admin.operations.SwitchoverOperation")
                 .and()
                 // Waits for mfsmaster's first timer, which has no visible effect, if mfsmaster cannot be reached.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.GateOpening")
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.promotion.GateOpening")
                 .and()
                 // Limits a rate.
                 .doNotHaveFullyQualifiedName("org.mfsha.moosefs.wire.DownloadLimit")
@@ -390,7 +390,7 @@ final class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.WarmUpCommand")
                 .and()
                 // Polls an overloaded chunkserver, which does not announce when it has time again.
-                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.ChunkOperationResolver")
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.promotion.ChunkOperationResolver")
                 .and()
                 // Delays the restart of a failed task.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.workers.Workers")

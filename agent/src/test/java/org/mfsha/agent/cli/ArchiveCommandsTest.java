@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.backup.archive.Archive;
 import org.mfsha.agent.backup.archive.ArchiveFixtures;
 import org.mfsha.agent.backup.archive.ReplicaDirScanner;
-import org.mfsha.agent.cluster.status.TestJson;
+import org.mfsha.agent.status.TestJson;
 import org.mfsha.core.history.Lineage;
 
 /**

@@ -20,20 +20,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.ControlServer;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.rpc.OperationType;
-import org.mfsha.agent.cluster.status.FailoverPreview;
-import org.mfsha.agent.cluster.status.LostChangeList;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
-import org.mfsha.agent.cluster.status.TestJson;
-import org.mfsha.agent.cluster.status.Verification;
-import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.ControlServer;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.control.OperationTable;
+import org.mfsha.agent.control.OperationType;
+import org.mfsha.agent.status.FailoverPreview;
+import org.mfsha.agent.status.LostChangeList;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.StatusExamples;
+import org.mfsha.agent.status.TestJson;
+import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.status.VerificationRun;
 
 final class CliTest {
     @TempDir

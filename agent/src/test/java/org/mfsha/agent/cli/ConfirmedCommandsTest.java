@@ -22,15 +22,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.ControlServer;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.RiskExamples;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.ControlServer;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.control.OperationTable;
+import org.mfsha.agent.crypto.KeyFile;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.RiskExamples;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.StatusExamples;
 
 /** Tests the confirmations, refusals and resumption of the commands that replace data or settings. */
 final class ConfirmedCommandsTest {

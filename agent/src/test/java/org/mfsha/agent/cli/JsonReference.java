@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.cli.manual.Page;
-import org.mfsha.agent.cluster.status.LostChangeList;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.ProblemJson;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.status.VerificationRun;
+import org.mfsha.agent.status.LostChangeList;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.ProblemJson;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.status.VerificationRun;
 
 /** Generates the reference of the JSON output from the records and their Javadoc. */
 final class JsonReference {

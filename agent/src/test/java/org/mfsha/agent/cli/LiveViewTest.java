@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.linux.Terminal;
 
 final class LiveViewTest {

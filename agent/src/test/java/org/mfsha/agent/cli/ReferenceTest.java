@@ -13,7 +13,7 @@ import org.mfsha.agent.admin.http.Metrics;
 import org.mfsha.agent.cli.manual.CommandsPage;
 import org.mfsha.agent.cli.manual.ConfigPage;
 import org.mfsha.agent.cli.manual.Page;
-import org.mfsha.agent.cluster.status.Severity;
+import org.mfsha.agent.status.Severity;
 
 /** Generates docs/reference/manual.md from the program and checks that the committed file is up to date. */
 final class ReferenceTest {

@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.KeyRing;
-import org.mfsha.agent.cluster.transport.RecordingProxy;
-import org.mfsha.agent.cluster.transport.StreamLimits;
+import org.mfsha.agent.crypto.ClusterKey;
+import org.mfsha.agent.crypto.KeyRing;
+import org.mfsha.agent.transport.RecordingProxy;
+import org.mfsha.agent.transport.StreamLimits;
 
 final class WarmUpCommandTest {
     private final List<RecordingProxy> proxies = new ArrayList<>();

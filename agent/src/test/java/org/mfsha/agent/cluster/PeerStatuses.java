@@ -2,12 +2,12 @@ package org.mfsha.agent.cluster;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.codec.PeerMessage.Flag;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.messages.PeerMessage.Flag;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.messages.PeerStatus;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.config.MasterPorts;

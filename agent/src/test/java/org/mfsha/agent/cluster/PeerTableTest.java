@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 import org.mfsha.linux.BootClock;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.requests.Requests;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.requests.Requests;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.ProblemId;
 
 final class ReportTableTest {
     private static final long LATER = ReportTable.MAX_AGE.toNanos();

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.codec.PeerMessage.VoterReport;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.messages.PeerMessage.VoterReport;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action.VoterState;

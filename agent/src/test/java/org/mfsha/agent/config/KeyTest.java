@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.core.NodeKind;
 
 /** Checks that every declared key behaves as its declaration states, so that a new key needs no test of its own. */

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.crypto.KeyFile;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.core.NodeKind;
 
 final class SharedSettingsTest {

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.linux.ProcessExit;
 import org.mfsha.linux.ProcessState;
 import org.mfsha.linux.net.Interposer;

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.config.MasterUser;
 

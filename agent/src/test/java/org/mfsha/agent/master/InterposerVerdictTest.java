@@ -12,10 +12,10 @@ import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.InterposerProbe.Failure;
 import org.mfsha.agent.master.InterposerVerdict.SelfTest;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 final class InterposerVerdictTest {
     private static final Failure FAILURE = new Failure("other calls", "replace it");

@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Position;
 

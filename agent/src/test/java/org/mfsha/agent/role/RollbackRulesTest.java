@@ -11,8 +11,8 @@ import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.backup.archive.Catalogue;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.status.TakeoverRecords;
+import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.status.TakeoverRecords;
 import org.mfsha.core.history.RollbackVersion;
 
 final class RollbackRulesTest {

@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.PeerStatuses;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.messages.PeerStatus;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.Eligibility.Reason;
 

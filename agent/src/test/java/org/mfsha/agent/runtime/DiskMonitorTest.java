@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.protocol.InSyncSet;
 

@@ -8,11 +8,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.StatusExamples;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
 final class LocalChunkserverTest {

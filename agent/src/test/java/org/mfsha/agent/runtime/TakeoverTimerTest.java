@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.cluster.status.TakeoverRecord.Phase;
+import org.mfsha.agent.status.TakeoverRecord.Phase;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 
 final class TakeoverTimerTest {

@@ -10,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.serving.tasks.RetryUntilDone;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.transport.Await;
 
 @Timeout(60)
 final class ClientBlockerTest {

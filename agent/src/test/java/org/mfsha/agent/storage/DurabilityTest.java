@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.status.ArchiveStatus;
-import org.mfsha.agent.cluster.status.RecordFile;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.agent.master.Charts;
+import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.RecordFile;
 import org.mfsha.moosefs.files.ChangelogFile;
 
 /** Tests that files and their names are fsynced, where another file or a message to the operator depends on them. */

@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.TakeoverRecord;
 
 /**
  * Checks that the local agent responds, and reports a missing leader and the problems listed in the agent's status.

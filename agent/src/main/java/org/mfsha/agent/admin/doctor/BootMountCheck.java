@@ -2,9 +2,9 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Guide;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that a mount in {@code /etc/fstab} waits for a leader at boot, and that its services wait for the mount.

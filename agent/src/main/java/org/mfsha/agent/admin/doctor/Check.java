@@ -1,7 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 /**
  * A diagnostic check of {@code mfsha doctor}. An implementation is a record of previously collected facts about one

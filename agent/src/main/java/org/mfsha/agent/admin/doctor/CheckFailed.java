@@ -1,8 +1,8 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /** Stands in for a check whose facts could not be collected, and reports the error as a warning. */
 record CheckFailed(String subject, String error) implements Check {

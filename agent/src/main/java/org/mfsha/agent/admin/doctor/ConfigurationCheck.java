@@ -1,11 +1,11 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigProblem;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Reports the errors and warnings found by validating {@code mfsha.cfg} against itself and against this host.

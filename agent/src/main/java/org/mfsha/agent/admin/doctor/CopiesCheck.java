@@ -2,9 +2,9 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.ChunkCounts;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.ChunkCounts;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkProgress;
 
 /**

@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that other users cannot access mfsha's data directory, whose metadata contains the names of all files in

@@ -3,9 +3,9 @@ package org.mfsha.agent.admin.doctor;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that the data directory has enough free space for replicas, verification and the archive.

@@ -3,9 +3,9 @@ package org.mfsha.agent.admin.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that a candidate's MooseFS configuration files match the leader's, so that mfsmaster behaves the same after a

@@ -6,11 +6,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.master.OutdatedInstallation;
 import org.mfsha.agent.master.SaveRequest;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks the existing MooseFS metadata on this node before the cluster's first election. Only the node with the

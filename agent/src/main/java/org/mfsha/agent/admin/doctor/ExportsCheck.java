@@ -3,9 +3,9 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that the exports file has at least one entry. mfsmaster does not start otherwise (exports.c, 3.0.117).

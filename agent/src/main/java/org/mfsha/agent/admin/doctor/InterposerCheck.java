@@ -2,9 +2,9 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.InterposerProbe.Failure;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /** Reports that the interposer does not work with this host's mfsmaster. A running agent makes the same test itself. */
 record InterposerCheck(Optional<Failure> failure) implements Check {

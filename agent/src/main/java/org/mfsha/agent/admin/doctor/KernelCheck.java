@@ -2,7 +2,7 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.Map;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 /**
  * Checks the kernel features that a candidate requires. The agent does not start if there is any finding.

@@ -2,11 +2,11 @@ package org.mfsha.agent.admin.doctor;
 
 import java.nio.file.Path;
 import java.util.List;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.crypto.ClusterKey;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 
 /**

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.storage.ProtectedPaths;
 
 /**

@@ -2,8 +2,8 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.master.MasterProcess;
+import org.mfsha.agent.status.Problem;
 
 /**
  * Checks that the unmanaged mfsmaster listens on the ports that mfsha would use after the adoption. A running agent

@@ -3,11 +3,11 @@ package org.mfsha.agent.admin.doctor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.ConfigValidator;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Reports the warnings that mfsmaster prints for this host's MooseFS configuration, such as a line of the exports that

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.ByteSize;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that the host has enough memory for a second mfsmaster process next to the running one. A second process is

@@ -2,8 +2,8 @@ package org.mfsha.agent.admin.doctor;
 
 import java.net.Inet4Address;
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Finds mounts that mfsmaster knows by a virtual IP. Linux chooses that source address on the leader's

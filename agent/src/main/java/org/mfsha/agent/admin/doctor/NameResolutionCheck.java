@@ -3,8 +3,8 @@ package org.mfsha.agent.admin.doctor;
 import java.net.Inet4Address;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that the host name {@code mfsmaster}, which clients and chunkservers connect to by default, resolves to the

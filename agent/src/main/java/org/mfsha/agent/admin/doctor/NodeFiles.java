@@ -6,9 +6,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.agent.cluster.rpc.Api;
 import org.mfsha.agent.config.MasterConfig;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.control.Api;
 import org.mfsha.agent.master.MasterProgram;
 
 /**

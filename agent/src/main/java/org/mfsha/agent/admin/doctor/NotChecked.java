@@ -1,7 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 /**
  * Stands in for a check that has nothing to examine in the current state, for example because no mfsmaster is running

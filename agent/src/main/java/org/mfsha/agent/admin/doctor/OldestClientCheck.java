@@ -1,7 +1,7 @@
 package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 import org.mfsha.moosefs.wire.MooseVersion;
 
 /**

@@ -2,10 +2,10 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Key;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.Severity;
 
 /**
  * Decides which findings {@code SILENCED_FINDINGS} silences, and reports its other entries. The agent does not validate

@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks that the voter state is on persistent storage and therefore survives a reboot. Applies to all nodes, including

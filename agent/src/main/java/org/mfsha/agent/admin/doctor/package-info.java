@@ -12,7 +12,7 @@
  *
  * <p>To add a check, write the record and collect its facts in {@code HostChecks.collect}, or in
  * {@code HostChecks.collectCandidateChecks} if it does not apply to witnesses. Give each finding a row in
- * {@link org.mfsha.agent.cluster.status.ProblemId}, and an example in the test class {@code FindingExamples}, from
+ * {@link org.mfsha.agent.status.ProblemId}, and an example in the test class {@code FindingExamples}, from
  * which the reference documentation is generated.
  */
 package org.mfsha.agent.admin.doctor;

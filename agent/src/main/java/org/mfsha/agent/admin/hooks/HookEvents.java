@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.status.RecordJson;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.core.election.Coordinator.View;

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.crypto.DropReason;
-import org.mfsha.agent.cluster.status.ArchiveStatus;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Verification;
-import org.mfsha.agent.cluster.status.Verification.Result;
+import org.mfsha.agent.crypto.DropReason;
+import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.status.Verification.Result;
 
 /** Defines the metrics about the agent itself: messaging, the archive, replica verification and process resources. */
 final class AgentMetrics {

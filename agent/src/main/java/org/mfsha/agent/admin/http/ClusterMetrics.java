@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.ProgramVersion;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Scope;
-import org.mfsha.agent.cluster.status.SynchronousStatus;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.PauseStatus;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.ProgramVersion;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.Scope;
+import org.mfsha.agent.status.SynchronousStatus;
 
 /**
  * Defines the metrics about leadership, standby readiness and replication lag, for this node and for its peers as seen

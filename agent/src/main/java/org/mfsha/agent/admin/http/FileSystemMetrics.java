@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import org.mfsha.agent.cluster.status.ChunkCounts;
-import org.mfsha.agent.cluster.status.FileSystemStatus;
-import org.mfsha.agent.cluster.status.UnavailablePeer;
+import org.mfsha.agent.status.ChunkCounts;
+import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.UnavailablePeer;
 
 /** Defines the metrics about the file system. Every node exports the leader's values, and none that is unknown. */
 final class FileSystemMetrics {

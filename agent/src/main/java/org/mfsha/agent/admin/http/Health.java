@@ -3,14 +3,14 @@ package org.mfsha.agent.admin.http;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Impact;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Redundancy;
-import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.cluster.status.Severity;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.status.Impact;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.Redundancy;
+import org.mfsha.agent.status.Role;
+import org.mfsha.agent.status.Severity;
+import org.mfsha.agent.status.Status;
 
 /** Evaluates the health checks used by load balancers and monitoring systems. Has no side effects. */
 final class Health {

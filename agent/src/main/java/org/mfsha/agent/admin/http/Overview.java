@@ -4,9 +4,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.mfsha.agent.cluster.status.ProgramVersion;
-import org.mfsha.agent.cluster.status.TakeoverNotes;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.status.ProgramVersion;
+import org.mfsha.agent.status.TakeoverNotes;
+import org.mfsha.agent.status.TakeoverRecord;
 
 /**
  * Builds the {@code /overview} response, which the status page polls every second. Its format may change with the page,

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
-import org.mfsha.agent.cluster.status.RecoveryStatus;
+import org.mfsha.agent.status.RecoveryStatus;
 
 /**
  * Defines the metrics about the leader's recovery after its takeover. Every node exports them while there is a leader.

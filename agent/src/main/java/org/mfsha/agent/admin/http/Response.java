@@ -2,7 +2,7 @@ package org.mfsha.agent.admin.http;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.status.RecordJson;
 
 /**
  * An HTTP response.

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.status.RecordJson;
+import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.workers.Failures;
 
 /** Routes HTTP requests to the health checks, the status page, the JSON endpoints and the metrics. Thread-safe. */

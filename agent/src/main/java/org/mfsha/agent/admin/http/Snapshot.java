@@ -3,13 +3,13 @@ package org.mfsha.agent.admin.http;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.status.ArchiveStatus;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.status.Verification;
-import org.mfsha.agent.cluster.transport.TransportHealth;
+import org.mfsha.agent.status.ArchiveStatus;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.Role;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.transport.TransportHealth;
 
 /**
  * All data that the HTTP interface exposes, collected at one point in time. Immutable. It includes the number of lost

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.status.NodeStatus;
+import org.mfsha.agent.status.NodeStatus;
 
 /**
  * Retains the lease time and replication lag of the last ten minutes for the charts on the status page. Thread-safe.

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.status.TakeoverRecord;
 
 /** Defines the metrics about the number, reasons and duration of takeovers. */
 final class TakeoverMetrics {

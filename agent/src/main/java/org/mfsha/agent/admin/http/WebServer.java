@@ -29,14 +29,14 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.transport.ConnectionQuota;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.transport.ConnectionQuota;
 import org.mfsha.agent.workers.Timeouts;
 import org.mfsha.agent.workers.Workers;
 

@@ -5,12 +5,12 @@ import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.RiskRule;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Api.PermitDecision;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.RiskRule;
+import org.mfsha.agent.status.Status;
 import org.mfsha.core.NodeId;
 
 /**

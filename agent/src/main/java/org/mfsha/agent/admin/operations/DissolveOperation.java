@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.NodeId;
 

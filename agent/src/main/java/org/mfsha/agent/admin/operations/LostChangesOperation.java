@@ -2,12 +2,12 @@ package org.mfsha.agent.admin.operations;
 
 import java.io.IOException;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.LostChangeList;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.LostChangeList;
+import org.mfsha.agent.status.TakeoverRecord;
 
 /** Lists the changelog entries that were lost in a takeover, in pages of several thousand. Thread-safe. */
 public final class LostChangesOperation implements Operation<Api.LostChanges, LostChangeList> {

@@ -7,10 +7,10 @@ import java.util.function.Supplier;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookType;
 import org.mfsha.agent.cluster.CoreClient;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.NodeId;
 

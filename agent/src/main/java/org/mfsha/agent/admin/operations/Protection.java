@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.CurrentView;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.Disruption;
-import org.mfsha.agent.cluster.status.Risk;
-import org.mfsha.agent.cluster.status.RiskRule;
-import org.mfsha.agent.cluster.status.SynchronousStatus;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.Disruption;
+import org.mfsha.agent.status.Risk;
+import org.mfsha.agent.status.RiskRule;
+import org.mfsha.agent.status.SynchronousStatus;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.election.Coordinator;
 
 /**

@@ -6,18 +6,18 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.readiness.SettingsSync;
-import org.mfsha.agent.cluster.crypto.ClusterKey;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.crypto.KeyRing;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.ResultId;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.crypto.ClusterKey;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
+import org.mfsha.agent.crypto.KeyRing;
 
 /**
  * Implements {@code mfsha reload} and SIGHUP, which reread the configuration file and the key file. Either all changes

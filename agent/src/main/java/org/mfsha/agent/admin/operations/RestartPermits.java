@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.Risk;
-import org.mfsha.agent.cluster.status.Role;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.Risk;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.NodeId;
 
 /**

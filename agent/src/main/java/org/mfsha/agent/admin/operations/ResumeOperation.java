@@ -2,10 +2,10 @@ package org.mfsha.agent.admin.operations;
 
 import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.PauseTracker;
-import org.mfsha.agent.cluster.codec.PauseNotice;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.messages.PauseNotice;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.protocol.Event;

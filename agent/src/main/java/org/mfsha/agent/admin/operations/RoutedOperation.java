@@ -1,10 +1,10 @@
 package org.mfsha.agent.admin.operations;
 
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 

@@ -3,11 +3,11 @@ package org.mfsha.agent.admin.operations;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.mfsha.agent.admin.doctor.NodeFiles;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.core.NodeId;
 
 /**

@@ -3,10 +3,10 @@ package org.mfsha.agent.admin.operations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.storage.RejectedEntries;
 import org.mfsha.moosefs.takeover.replay.RejectedEntry;
 

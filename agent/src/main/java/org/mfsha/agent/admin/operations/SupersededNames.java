@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.rpc.OperationException;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.moosefs.files.DurableFile;
 
 /**

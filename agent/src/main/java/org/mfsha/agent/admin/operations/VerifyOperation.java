@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.mfsha.agent.backup.verify.VerifyService;
 import org.mfsha.agent.backup.verify.VerifyTarget;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.Verification;
-import org.mfsha.agent.cluster.status.VerificationRun;
 import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.status.VerificationRun;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
 

@@ -2,8 +2,8 @@
  * The operations that an operator can request, one class for each. To add an operation:
  *
  * <ol>
- *   <li>Declare the operation, with a record for its arguments, in {@link org.mfsha.agent.cluster.rpc.Api}.
- *   <li>Implement {@link org.mfsha.agent.cluster.rpc.Operation} and register it in {@code AgentOperations}. If the
+ *   <li>Declare the operation, with a record for its arguments, in {@link org.mfsha.agent.control.Api}.
+ *   <li>Implement {@link org.mfsha.agent.control.Operation} and register it in {@code AgentOperations}. If the
  *       operation can be requested on any node but must be executed on a specific one, implement
  *       {@link org.mfsha.agent.admin.operations.RoutedOperation} and add it to the router. The target node must be a
  *       candidate, because a witness accepts no requests.

@@ -3,8 +3,8 @@ package org.mfsha.agent.admin.readiness;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Reports a periodic check that keeps failing to run. Without it, the absence of findings would look like a pass. All

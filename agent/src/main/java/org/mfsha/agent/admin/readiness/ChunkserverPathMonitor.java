@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.mfsha.agent.cluster.KnownChunkservers;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Host;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.moosefs.wire.ChunkserverList;
 
 /**

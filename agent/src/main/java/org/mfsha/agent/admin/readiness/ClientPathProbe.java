@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.mfsha.agent.cluster.requests.ReplyWriter;
-import org.mfsha.agent.cluster.requests.Requests;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.requests.ReplyWriter;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.serving.vip.StandbyPorts;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.linux.net.FirewallProbe;
 

@@ -8,10 +8,10 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedChannelException;
 import org.mfsha.agent.cluster.Members;
-import org.mfsha.agent.cluster.requests.ReplyWriter;
-import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.requests.ReplyWriter;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.serving.vip.StandbyPorts;
 

@@ -7,10 +7,10 @@ import java.util.Optional;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemSource;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemSource;
+import org.mfsha.agent.status.TakeoverRecord;
 import org.mfsha.core.NodeId;
 
 /** Reports a candidate whose MooseFS configuration causes warnings, or differs from the leader's. Thread-safe. */

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.Members;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.requests.Requester;
-import org.mfsha.agent.cluster.requests.Requests;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.SharedConfig;
 import org.mfsha.agent.config.SharedSettings;
 import org.mfsha.agent.master.ExportAccounts;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.core.NodeId;
 
 /** Fetches the configuration of other nodes. */

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
 
 /**
  * Decides whether {@code mfsha apply} may start, which nodes receive the configuration, and whether it has succeeded.

@@ -8,13 +8,13 @@ import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
 import org.mfsha.agent.cluster.PeerTable.LastSeen;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.ProblemSource;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.ProblemSource;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 

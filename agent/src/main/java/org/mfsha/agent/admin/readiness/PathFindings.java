@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /**
  * Decides when the tests of {@link ClientPathMonitor} are due, and what their results mean. Uses no clock; times are

@@ -3,8 +3,8 @@ package org.mfsha.agent.admin.readiness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.cluster.status.NodeReport;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.NodeReport;
+import org.mfsha.agent.status.Problem;
 
 /**
  * The shared problems of this node at one time. Collecting them can block on a disk, so the heartbeats use a sample.

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.master.ExportAccounts;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 /** Pure functions that turn measurements into degradations. */
 final class ReadinessRules {

@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.mfsha.agent.cluster.status.Problem;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
+import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.workers.Failures;
 
 /**

@@ -5,12 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.ControlClient;
-import org.mfsha.agent.cluster.rpc.ControlException;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Status;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.ControlClient;
+import org.mfsha.agent.control.ControlException;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.Status;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.replica.Eligibility.Reason;
 

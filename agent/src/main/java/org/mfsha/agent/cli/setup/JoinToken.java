@@ -8,8 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -18,6 +16,8 @@ import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**

@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 import org.mfsha.agent.backup.archive.Catalogue;
 import org.mfsha.agent.backup.archive.Segment;
 import org.mfsha.agent.backup.archive.Timeline;
-import org.mfsha.agent.cluster.status.Impact;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Status;
+import org.mfsha.agent.status.Impact;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.Status;
 import org.mfsha.core.NodeKind;
 
 /**

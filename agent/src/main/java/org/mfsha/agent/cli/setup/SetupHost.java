@@ -2,7 +2,7 @@ package org.mfsha.agent.cli.setup;
 
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 /** One of the hosts that {@link ClusterSetup} sets up. Every step can be repeated by a later run. Not thread-safe. */
 interface SetupHost {

@@ -13,14 +13,14 @@ import org.mfsha.agent.admin.doctor.BootEdit;
 import org.mfsha.agent.admin.doctor.DoctorReport;
 import org.mfsha.agent.admin.doctor.MovingAddressCheck;
 import org.mfsha.agent.admin.doctor.UnitsCheck;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.crypto.KeyFile;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.agent.master.OutdatedInstallation;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Severity;
 import org.mfsha.core.NodeKind;
 
 /**

@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
-import org.mfsha.agent.cluster.crypto.KeyException;
-import org.mfsha.agent.cluster.status.ProgramVersion;
-import org.mfsha.agent.cluster.status.RecordJson;
 import org.mfsha.agent.config.ConfigException;
+import org.mfsha.agent.crypto.KeyException;
+import org.mfsha.agent.status.ProgramVersion;
+import org.mfsha.agent.status.RecordJson;
 import org.mfsha.agent.workers.Failures;
 
 /**

@@ -2,8 +2,8 @@ package org.mfsha.agent.replication.stream;
 
 import java.io.IOException;
 import java.util.List;
-import org.mfsha.agent.cluster.requests.Requester;
-import org.mfsha.agent.cluster.requests.Requests;
+import org.mfsha.agent.requests.Requester;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;

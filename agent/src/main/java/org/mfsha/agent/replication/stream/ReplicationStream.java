@@ -15,7 +15,7 @@ import org.mfsha.agent.master.MasterProcess;
 import org.mfsha.agent.master.standby.ChangelogStream;
 import org.mfsha.agent.master.standby.ReplicaLog;
 import org.mfsha.agent.replication.state.FollowedLeader;
-import org.mfsha.agent.serving.Adoption;
+import org.mfsha.agent.serving.promotion.Adoption;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
 import org.mfsha.core.replica.KnownLeader;

@@ -8,9 +8,9 @@ import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.moosefs.wire.ClientList;
 import org.mfsha.moosefs.wire.MasterProbe;
 

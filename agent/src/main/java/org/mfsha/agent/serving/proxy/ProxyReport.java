@@ -8,7 +8,7 @@ import org.mfsha.moosefs.recovery.resends.ResendReport;
 
 /**
  * The state of the recovery proxy, for other threads. The counters are those of
- * {@link org.mfsha.agent.cluster.status.RecoveryStatus}. Immutable.
+ * {@link org.mfsha.agent.status.RecoveryStatus}. Immutable.
  *
  * @param unresolvedOutage see {@link RecoveryPolicy#unresolvedOutage}
  * @param unknownReservations see {@link RecoveryPolicy#sessionsWithUnknownReservations}; empty before the handover

@@ -9,7 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.agent.workers.Workers;
 import org.mfsha.linux.net.TcpTickle;
 

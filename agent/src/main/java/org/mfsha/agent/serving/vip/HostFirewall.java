@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
-import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
 import org.mfsha.agent.config.VirtualIpConfig;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.linux.net.Firewall;
 import org.mfsha.linux.net.HostedNetworks;
 

@@ -3,7 +3,7 @@ package org.mfsha.agent.serving.vip;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
-import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.linux.net.TcpConnections;
 
 /** Lists the TCP connections to this host's mfsmaster at the virtual IPs. Thread-safe. */

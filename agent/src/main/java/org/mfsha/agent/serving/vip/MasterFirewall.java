@@ -3,8 +3,8 @@ package org.mfsha.agent.serving.vip;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.util.List;
-import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.Subnet;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.linux.net.Firewall;
 
 /** Manages the nftables rules for mfsmaster's traffic at all virtual IPs. Thread-safe. */

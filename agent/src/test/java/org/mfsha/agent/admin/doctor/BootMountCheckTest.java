@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 final class BootMountCheckTest {
     private static final String ONLINE = "mfsha-online.service";

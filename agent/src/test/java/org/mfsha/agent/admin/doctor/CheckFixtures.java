@@ -3,7 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.Inet4Address;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 /** Provides the virtual IP and the assertion that the tests of the doctor checks share. */
 final class CheckFixtures {

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.Scope;
-import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.ConfigProblem;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.Scope;
+import org.mfsha.agent.status.Severity;
 
 /** Tests the configuration check, and that every doctor check has examples for the reference documentation. */
 final class ChecksTest {

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Severity;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Severity;
 
 final class ContainerExportsCheckTest {
     /** Creates a check for host 10.77.0.11 with a container mount at 172.17.0.2 and one export per address pattern. */

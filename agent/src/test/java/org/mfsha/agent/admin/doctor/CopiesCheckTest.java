@@ -3,7 +3,7 @@ package org.mfsha.agent.admin.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 import org.mfsha.moosefs.wire.ChunkProgress;
 
 final class CopiesCheckTest {

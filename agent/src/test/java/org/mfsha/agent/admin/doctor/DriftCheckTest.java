@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Severity;
 
 /** Tests the comparison of the MooseFS settings of two candidates. */
 final class DriftCheckTest {

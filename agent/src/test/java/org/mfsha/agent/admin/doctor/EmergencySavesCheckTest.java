@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 final class EmergencySavesCheckTest {
     @TempDir

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Severity;
 import org.mfsha.agent.master.MemoryRequirement;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Severity;
 import org.mfsha.linux.net.Listeners.Listener;
 
 /** Tests the doctor checks of the host: kernel, storage, ports, memory, boot configuration and systemd units. */

@@ -9,13 +9,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.TestConfig;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeKind;
 
 final class LocalUsersCheckTest {

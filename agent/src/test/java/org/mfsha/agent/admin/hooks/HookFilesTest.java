@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.status.Problem;
+import org.mfsha.agent.status.Problem;
 
 final class HookFilesTest {
     @TempDir

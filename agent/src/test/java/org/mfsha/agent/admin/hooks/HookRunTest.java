@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.linux.ProcessExit;
 
 @Timeout(60)

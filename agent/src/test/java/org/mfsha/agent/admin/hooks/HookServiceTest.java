@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.core.election.Coordinator.LeaderStage;
 import org.mfsha.linux.ProcessProtection;
 

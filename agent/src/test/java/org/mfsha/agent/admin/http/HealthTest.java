@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Impact;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Impact;
+import org.mfsha.agent.status.ProblemId;
 
 final class HealthTest {
     private static final Optional<Long> NO_LAG_LIMIT = Optional.empty();

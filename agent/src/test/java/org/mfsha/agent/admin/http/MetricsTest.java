@@ -8,11 +8,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.ChunkCounts;
-import org.mfsha.agent.cluster.status.FileSystemStatus;
-import org.mfsha.agent.cluster.status.PeerCounts;
-import org.mfsha.agent.cluster.status.StatusExamples;
-import org.mfsha.agent.cluster.status.UnavailablePeer;
+import org.mfsha.agent.status.ChunkCounts;
+import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.PeerCounts;
+import org.mfsha.agent.status.StatusExamples;
+import org.mfsha.agent.status.UnavailablePeer;
 import org.mfsha.core.history.EpochRecord;
 
 final class MetricsTest {

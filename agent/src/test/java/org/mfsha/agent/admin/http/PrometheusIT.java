@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.status.Impact;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Scope;
-import org.mfsha.agent.cluster.status.Severity;
-import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.status.Impact;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.Scope;
+import org.mfsha.agent.status.Severity;
+import org.mfsha.agent.status.StatusExamples;
 
 /**
  * Validates the agent's metrics and the packaged alert rules and Grafana dashboard with promtool, and checks that they

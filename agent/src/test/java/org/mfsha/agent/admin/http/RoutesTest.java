@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.TestJson;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.TestJson;
 
 final class RoutesTest {
     private static final String M1 = "http://10.77.0.11:9431";

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.transport.Await;
-import org.mfsha.agent.cluster.transport.Loopback;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.TestConfig;
+import org.mfsha.agent.transport.Await;
+import org.mfsha.agent.transport.Loopback;
 
 final class WebServerTest {
     private static final Inet4Address LOOPBACK = Inet4Address.ofLiteral("127.0.0.1");

@@ -2,7 +2,7 @@ package org.mfsha.agent.admin.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.mfsha.agent.cluster.status.RiskExamples.rule;
+import static org.mfsha.agent.status.RiskExamples.rule;
 
 import java.time.Instant;
 import java.util.List;
@@ -11,16 +11,16 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Api.PermitDecision;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.PauseStatus;
-import org.mfsha.agent.cluster.status.ProblemId;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.RiskExamples;
-import org.mfsha.agent.cluster.status.RiskRule;
-import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Api.PermitDecision;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.PauseStatus;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.RiskExamples;
+import org.mfsha.agent.status.RiskRule;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.election.PauseView;
 
 final class CrashMasterOperationTest {

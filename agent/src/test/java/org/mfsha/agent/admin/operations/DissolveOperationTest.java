@@ -12,9 +12,9 @@ import org.mfsha.agent.cluster.CoreClient;
 import org.mfsha.agent.cluster.CurrentView;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.Views;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
 import org.mfsha.agent.storage.Dissolution;
 import org.mfsha.core.protocol.ReplicaStatus;
 

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mfsha.agent.cluster.TakeoverHistory;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.status.LostChangeList;
-import org.mfsha.agent.cluster.status.LostChangeList.Change;
-import org.mfsha.agent.cluster.status.RecordJson;
-import org.mfsha.agent.cluster.status.TakeoverRecord;
-import org.mfsha.agent.cluster.status.TakeoverRecords;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.status.LostChangeList;
+import org.mfsha.agent.status.LostChangeList.Change;
+import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.TakeoverRecord;
+import org.mfsha.agent.status.TakeoverRecords;
 import org.mfsha.moosefs.takeover.lost.LostChange;
 
 final class LostChangesOperationTest {

@@ -9,15 +9,15 @@ import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.requests.InMemoryRequester;
-import org.mfsha.agent.cluster.requests.RequestHandlers;
-import org.mfsha.agent.cluster.requests.Requests;
-import org.mfsha.agent.cluster.rpc.Api;
-import org.mfsha.agent.cluster.rpc.Caller;
-import org.mfsha.agent.cluster.rpc.Operation;
-import org.mfsha.agent.cluster.rpc.OperationException;
-import org.mfsha.agent.cluster.rpc.OperationTable;
-import org.mfsha.agent.cluster.rpc.OperationType;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.Operation;
+import org.mfsha.agent.control.OperationException;
+import org.mfsha.agent.control.OperationTable;
+import org.mfsha.agent.control.OperationType;
+import org.mfsha.agent.requests.InMemoryRequester;
+import org.mfsha.agent.requests.RequestHandlers;
+import org.mfsha.agent.requests.Requests;
 import org.mfsha.core.NodeId;
 
 final class OperationRouterTest {

@@ -3,8 +3,8 @@ package org.mfsha.agent.admin.readiness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 
 final class CheckFailureTest {
     private static final long SECOND = 1_000_000_000L;

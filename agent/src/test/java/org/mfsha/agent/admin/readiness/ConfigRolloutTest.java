@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.admin.readiness.ConfigRollout.Observation;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.ElectionMode;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
 import org.mfsha.agent.config.SharedConfig;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
 import org.mfsha.core.NodeKind;
 
 /** The operator runs {@code mfsha apply} on m1. The quorum is two of m1, m2 and w1. */

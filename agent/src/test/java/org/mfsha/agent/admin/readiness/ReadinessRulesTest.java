@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.ClockRules;
-import org.mfsha.agent.cluster.codec.PeerMessage.HealthReport;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.ProblemId;
 import org.mfsha.agent.master.ExportAccounts;
+import org.mfsha.agent.messages.PeerMessage.HealthReport;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.replica.ClockOffsets;
 

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.ChildJvm;
-import org.mfsha.agent.cluster.transport.Await;
 import org.mfsha.agent.runtime.FileLease;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.agent.workers.Workers;
 
 /** Runs the check in a process that has the real limits of the kernel. */

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.status.Problem;
-import org.mfsha.agent.cluster.status.Verification;
-import org.mfsha.agent.cluster.status.Verification.Result;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.Verification;
+import org.mfsha.agent.status.Verification.Result;
 import org.mfsha.agent.storage.progress.Progress;
+import org.mfsha.agent.transport.Await;
 import org.mfsha.moosefs.wire.Route;
 
 @Timeout(60)

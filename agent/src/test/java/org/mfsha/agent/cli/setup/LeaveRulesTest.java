@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.backup.archive.Catalogue;
-import org.mfsha.agent.cluster.status.NodeStatus;
-import org.mfsha.agent.cluster.status.Role;
-import org.mfsha.agent.cluster.status.Status;
-import org.mfsha.agent.cluster.status.StatusExamples;
+import org.mfsha.agent.status.NodeStatus;
+import org.mfsha.agent.status.Role;
+import org.mfsha.agent.status.Status;
+import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.core.NodeKind;
 
 /** The operator runs {@code mfsha leave} on m1. */

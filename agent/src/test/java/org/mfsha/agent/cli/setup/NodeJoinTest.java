@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mfsha.agent.cluster.crypto.KeyFile;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.config.SettingsFile;
+import org.mfsha.agent.crypto.KeyFile;
 import org.mfsha.core.NodeKind;
 
 /** Tests how a joining node creates its configuration and key file from the join token of the first node. */

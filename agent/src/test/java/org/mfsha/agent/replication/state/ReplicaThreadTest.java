@@ -27,7 +27,7 @@ final class ReplicaThreadTest {
     @Test
     void errorExitsProcess() throws IOException {
         thread.run("take over", () -> {
-            throw new NoClassDefFoundError("org/mfsha/agent/serving/StandbyPromotion");
+            throw new NoClassDefFoundError("org/mfsha/agent/serving/promotion/StandbyPromotion");
         });
         thread.close(() -> {});
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.mfsha.agent.cluster.codec.ClientConnection;
+import org.mfsha.agent.messages.ClientConnection;
 
 final class AnnouncerTest {
     @Test

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.codec.ClientConnection;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.standby.PrivateHost;
+import org.mfsha.agent.messages.ClientConnection;
 import org.mfsha.moosefs.config.MasterPorts;
 
 /** Tests {@link HostVirtualIp} in a network namespace. */

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.agent.cluster.KnownConnections;
-import org.mfsha.agent.cluster.codec.ClientConnection;
-import org.mfsha.agent.cluster.codec.PeerMessage.Connections;
+import org.mfsha.agent.messages.ClientConnection;
+import org.mfsha.agent.messages.PeerMessage.Connections;
 
 final class KnownConnectionsTest {
     private final KnownConnections known = new KnownConnections();

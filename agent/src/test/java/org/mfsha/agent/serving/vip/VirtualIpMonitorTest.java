@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.mfsha.agent.cluster.PeerStatuses;
-import org.mfsha.agent.cluster.codec.PeerStatus;
-import org.mfsha.agent.cluster.status.Role;
+import org.mfsha.agent.messages.PeerStatus;
+import org.mfsha.agent.status.Role;
 import org.mfsha.core.history.Position;
 import org.mfsha.moosefs.config.MasterPorts;
 

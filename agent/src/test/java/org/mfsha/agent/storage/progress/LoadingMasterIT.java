@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.mfsha.agent.cluster.transport.Await;
+import org.mfsha.agent.transport.Await;
 
 /** Tests progress tracking with a real mfsmaster, which prints nothing while it replays a changelog. */
 final class LoadingMasterIT {

@@ -1,0 +1,246 @@
+package org.mfsha.agent.serving.chunks;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.serving.tasks.LeaderTask;
+import org.mfsha.agent.serving.tasks.RetryUntilDone;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.MasterFirewall;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.agent.workers.Failures;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.linux.BootClock;
+import org.mfsha.moosefs.recovery.placeholders.PlaceholderPolicy;
+import org.mfsha.moosefs.wire.ChunkProgress;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.ProtocolException;
+import org.mfsha.moosefs.wire.StorageClasses;
+
+/**
+ * Polls mfsmaster for its chunkservers and its counts of copies, from the takeover until this node stops serving.
+ * Passes each sample to the {@link Placeholders}. After the registration, it also enables the chunk jobs, and lets
+ * {@link ChunkHealth} describe the sample. Thread-safe.
+ */
+final class ChunkMonitor implements LeaderTask {
+    /** The time that mfsmaster has for each reply. */
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Logger LOG = System.getLogger(ChunkMonitor.class.getName());
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** For this long, the storage classes are not requested again, unless chunks are endangered. */
+    private static final long MAX_CLASSES_AGE_NANOS = Duration.ofSeconds(10).toNanos();
+
+    /** Without the interposer, each read runs the nft program. None is made while all chunkservers are present. */
+    private static final int ROUNDS_PER_FIREWALL_READ = 5;
+
+    private final MasterEndpoint endpoint;
+    private final MasterFirewall firewall;
+    private final KnownChunkservers known;
+    private final Placeholders placeholders;
+    private final UnverifiedChunks unverified;
+    private final MovingChunkservers moving;
+
+    @GuardedBy("this")
+    private boolean registered;
+
+    @GuardedBy("this")
+    private final ChunkJobStarter jobs;
+
+    @GuardedBy("this")
+    private final ChunkHealth health;
+
+    @GuardedBy("this")
+    private Optional<StorageClasses> classes = Optional.empty();
+
+    @GuardedBy("this")
+    private long classesReadAt;
+
+    /** Used only by the thread that runs the rounds. */
+    private long rounds;
+
+    private volatile Optional<ChunkHealth.Report> report = Optional.empty();
+    private volatile List<Problem> problems = List.of();
+
+    /**
+     * @param enableJobs writes the configuration in which the chunk jobs run, and makes mfsmaster reload it
+     */
+    ChunkMonitor(
+            MasterEndpoint endpoint,
+            MasterFirewall firewall,
+            KnownChunkservers known,
+            Placeholders placeholders,
+            UnverifiedChunks unverified,
+            MovingChunkservers moving,
+            ChunkHealth health,
+            RetryUntilDone.Attempt enableJobs) {
+        this.endpoint = endpoint;
+        this.firewall = firewall;
+        this.known = known;
+        this.placeholders = placeholders;
+        this.unverified = unverified;
+        this.moving = moving;
+        this.health = health;
+        this.jobs = new ChunkJobStarter(enableJobs);
+    }
+
+    @Override
+    public Duration begin() {
+        return INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        if (rounds++ % ROUNDS_PER_FIREWALL_READ == 0
+                && report.filter(latest -> latest.chunkservers().absent() == 0).isEmpty()) {
+            readFirewallRefusals();
+        }
+        pollNow();
+        return Optional.of(INTERVAL); // With a backoff, the placeholders could miss their keep-alives.
+    }
+
+    /**
+     * Polls once. Call this before any client is admitted, because the end of a write makes mfsmaster run the job for
+     * that chunk (chunks.c, chunk_unlock; 4.59.2).
+     */
+    void pollNow() {
+        Workers.runOptional(this::poll);
+    }
+
+    /** Records that nothing else delays the chunk jobs, and polls at once. */
+    synchronized void onRegistered() {
+        registered = true;
+        poll();
+    }
+
+    private synchronized void poll() {
+        placeholders.keepAlive();
+        List<Problem> found = new ArrayList<>();
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            examine(master, found);
+        } catch (ProtocolException e) {
+            report = Optional.empty();
+            found.add(unprotected("could not decode mfsmaster's counts of chunk copies: " + e.getMessage()));
+        } catch (IOException e) {
+            // The health check reports an mfsmaster that does not reply.
+            LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about its chunks: " + e.getMessage());
+            report = Optional.empty();
+            return;
+        }
+        // Also without placeholders, because a site without repairs would be worse off than with plain MooseFS.
+        if (registered) {
+            jobs.ensureStarted().ifPresent(found::add);
+        }
+        found.stream()
+                .filter(problem -> problems.stream().noneMatch(old -> old.id() == problem.id()))
+                .forEach(problem -> LOG.log(Level.WARNING, problem.message()));
+        problems = List.copyOf(found);
+    }
+
+    @GuardedBy("this")
+    private void examine(MasterProbe master, List<Problem> found) throws IOException {
+        MooseVersion version = master.version();
+        // During the registration, a disconnected chunkserver is not known to be absent.
+        ChunkserverList list = registered ? known.update(master) : master.chunkservers();
+        ChunkProgress chunks = master.chunkProgress();
+        var sample = new PlaceholderPolicy.Sample(version, list, chunks, registered, known.keepsCopiesApart());
+        try {
+            placeholders.update(master, sample).map(ChunkMonitor::interference).ifPresent(found::add);
+        } catch (IOException e) {
+            found.add(unprotected("could not update the placeholder chunkservers: " + Failures.message(e)));
+        }
+        moving.problem(list, BootClock.nanos()).ifPresent(found::add);
+        if (registered) {
+            known.recordCounts(list, chunks);
+            var state = new ChunkHealth.Sample(
+                    list,
+                    chunks,
+                    readClasses(master, list, chunks),
+                    known.chunksOnAbsentServers(list, chunks),
+                    known.hasCountedLostChunks(),
+                    known.keepsCopiesApart());
+            ChunkHealth.Report latest =
+                    health.update(state, BootClock.nanos(), Instant.now().truncatedTo(ChronoUnit.SECONDS));
+            report = Optional.of(latest);
+            found.addAll(latest.problems());
+            if (moving.explainsAbsences(list, BootClock.nanos())) {
+                found.removeIf(problem -> problem.id() == ProblemId.CHUNKSERVERS_DISCONNECTED);
+            }
+            unverified.problem(chunks.missingChunks()).ifPresent(found::add);
+        }
+    }
+
+    private void readFirewallRefusals() {
+        long now = BootClock.nanos();
+        try {
+            firewall.refusedChunkservers().forEach(source -> moving.onRefused(source, now));
+        } catch (IOException e) {
+            // A missing table is restored elsewhere, and must not delay the chunk jobs.
+            LOG.log(Level.DEBUG, () -> "could not read the refused chunkservers from the firewall: " + e.getMessage());
+        }
+    }
+
+    @GuardedBy("this")
+    private Optional<StorageClasses> readClasses(MasterProbe master, ChunkserverList list, ChunkProgress chunks) {
+        long now = BootClock.nanos();
+        if (!ChunkHealth.needsClasses(list, chunks, known.keepsCopiesApart())) {
+            classes = Optional.empty();
+        } else if (classes.isEmpty() || chunks.endangeredChunks() > 0 || now - classesReadAt > MAX_CLASSES_AGE_NANOS) {
+            classesReadAt = now;
+            try {
+                classes = master.storageClasses();
+            } catch (IOException e) {
+                // This must not delay the chunk jobs. Without the classes, the report assumes the worst.
+                LOG.log(Level.DEBUG, () -> "could not ask mfsmaster for its storage classes: " + e.getMessage());
+                classes = Optional.empty();
+            }
+        }
+        return classes;
+    }
+
+    private static Problem interference(PlaceholderPolicy.Interference kind) {
+        return switch (kind) {
+            case MARKED_DISK ->
+                ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                        Problem.CLUSTER,
+                        "MooseFS may not empty a marked disk until all chunkservers are connected and all"
+                                + " chunks have their copies",
+                        "start any absent chunkserver, or remove it from MooseFS's list");
+            case UNREACHABLE_GOAL ->
+                ProblemId.PLACEHOLDERS_INTERFERE.problem(
+                        Problem.CLUSTER,
+                        "a goal exceeds the number of chunkservers, which can stop repairs and delay shared writes",
+                        "start any absent chunkserver, or lower that goal");
+        };
+    }
+
+    private static Problem unprotected(String cause) {
+        return ProblemId.PLACEHOLDERS_MISSING.local(
+                "mfsmaster may accept outdated copies while a chunkserver is absent",
+                "the agent " + cause,
+                "let the firewall accept all traffic on the loopback interface; until then, stop no chunkserver");
+    }
+
+    /** Returns the description of the chunks; empty during the registration, and if the latest poll has failed. */
+    Optional<ChunkHealth.Report> report() {
+        return report;
+    }
+
+    /** Returns the problems that the latest poll has found. */
+    @Override
+    public List<Problem> problems() {
+        return problems;
+    }
+}

@@ -1,0 +1,130 @@
+package org.mfsha.agent.serving.chunks;
+
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.Key;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.master.standby.Standby;
+import org.mfsha.agent.serving.connections.HostNames;
+import org.mfsha.agent.serving.proxy.Pacing;
+import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.tasks.LeaderContext;
+import org.mfsha.agent.serving.tasks.Leadership.Entry;
+import org.mfsha.agent.serving.tasks.Leadership.Kind;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.status.FileSystemStatus;
+import org.mfsha.agent.status.PeerCounts;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.Interposer;
+import org.mfsha.moosefs.recovery.deletions.DeletionCheck;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution;
+
+/** The leader's tasks that protect chunk copies. The recovery consults them, and they outlast it. Thread-safe. */
+public final class ChunkTasks implements Recovery.ChunkJobs {
+    private final Placeholders placeholders;
+    private final ChunkMonitor monitor;
+    private final DeletionVerifier verifier;
+    private final UnverifiedChunks unverified;
+    private final MovingChunkservers moving;
+    private final DeletionProtocol deletions;
+
+    private ChunkTasks(
+            Placeholders placeholders,
+            ChunkMonitor monitor,
+            DeletionVerifier verifier,
+            UnverifiedChunks unverified,
+            MovingChunkservers moving,
+            DeletionProtocol deletions) {
+        this.placeholders = placeholders;
+        this.monitor = monitor;
+        this.verifier = verifier;
+        this.unverified = unverified;
+        this.moving = moving;
+        this.deletions = deletions;
+    }
+
+    /** Creates the tasks without starting them. The latch is released when this node stops serving. */
+    public static ChunkTasks of(
+            Standby promoted,
+            ChunkResolution resolution,
+            Config settings,
+            LeaderContext context,
+            HostNames hostNames,
+            CountDownLatch closed) {
+        ClusterState cluster = context.cluster();
+        VirtualIp virtualIp = context.virtualIp();
+        MasterEndpoint endpoint = virtualIp.endpoint();
+        MasterLauncher launcher = context.launcher();
+        Duration timeout = Duration.ofSeconds(settings.value(Key.REPLICATIONS_DELAY_SECONDS));
+        var verifier = new DeletionVerifier(
+                endpoint,
+                virtualIp.connections(),
+                context.deletions(),
+                context.chunkservers(),
+                new DeletionCheck(timeout, BootClock.nanos()),
+                closed);
+        var unverified = new UnverifiedChunks(
+                endpoint, resolution.unverified(), cluster.history().hasRecentUnverifiedChunks());
+        InetSocketAddress chunkserverPort = endpoint.at(endpoint.ports().chunkservers());
+        var placeholders = new Placeholders(chunkserverPort, launcher::authCode, ChunkMonitor.REQUEST_TIMEOUT);
+        var moving = new MovingChunkservers(
+                settings.virtualIpAddresses(), settings.cluster().self().name(), hostNames::of);
+        var monitor = new ChunkMonitor(
+                endpoint,
+                virtualIp.firewall(),
+                context.chunkservers(),
+                placeholders,
+                unverified,
+                moving,
+                new ChunkHealth(hostNames::of),
+                () -> {
+                    launcher.allowReplication(promoted.replica().directory());
+                    promoted.master().reload();
+                });
+        return new ChunkTasks(placeholders, monitor, verifier, unverified, moving, context.deletions());
+    }
+
+    /** Returns the tasks that the leadership must run. */
+    public List<Entry> entries(Interposer interposer, Pacing pacing) {
+        var deferrals = new DeferralLoop(interposer, deletions, pacing, moving);
+        return List.of(
+                new Entry("deferred-messages", Kind.OPTIONAL, deferrals),
+                new Entry("poll-deletions", Kind.OPTIONAL, verifier),
+                new Entry("chunk-monitor", Kind.VIRTUAL, monitor),
+                new Entry("unverified-chunks", Kind.VIRTUAL, unverified));
+    }
+
+    /** Returns the latest description of the file system, with the given mounts. Does not block. */
+    public FileSystemStatus fileSystem(Optional<PeerCounts> mounts) {
+        Optional<ChunkHealth.Report> report = monitor.report();
+        return new FileSystemStatus(
+                report.map(ChunkHealth.Report::chunkservers), mounts, report.map(ChunkHealth.Report::chunks));
+    }
+
+    /** Disconnects the placeholders. Call this only when mfsmaster has stopped. */
+    public void closePlaceholders() {
+        placeholders.close();
+    }
+
+    @Override
+    public void beforeClients() {
+        monitor.pollNow();
+    }
+
+    @Override
+    public Optional<String> blockerAfterRegistration() {
+        return verifier.blockerAfterRegistration();
+    }
+
+    @Override
+    public void onRegistered() {
+        monitor.onRegistered();
+    }
+}

@@ -1,0 +1,100 @@
+package org.mfsha.agent.serving.chunks;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.mfsha.agent.serving.tasks.LeaderTask;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.takeover.commands.ChunkResolution.Unverified;
+import org.mfsha.moosefs.wire.MasterProbe;
+
+/**
+ * Reports the chunk operations that a takeover could not verify, for as long as mfsmaster lacks any chunk.
+ * {@link #runRound} runs on one thread; {@link #problem} may be called by any thread.
+ */
+final class UnverifiedChunks implements LeaderTask {
+    private static final Logger LOG = System.getLogger(UnverifiedChunks.class.getName());
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_NAMED = 2;
+
+    private final MasterEndpoint endpoint;
+    private final List<Unverified> unverified;
+    private final boolean earlierUnverified;
+    private int logged;
+
+    /**
+     * Creates the reporter of unverified chunk operations.
+     *
+     * @param unverified the chunk operations for which this takeover could not learn whether they were executed
+     * @param earlierUnverified whether a recent takeover also had unverified chunk operations, whose chunks may still
+     *     be missing
+     */
+    UnverifiedChunks(MasterEndpoint endpoint, List<Unverified> unverified, boolean earlierUnverified) {
+        this.earlierUnverified = earlierUnverified;
+        this.endpoint = endpoint;
+        this.unverified = unverified;
+    }
+
+    @Override
+    public Duration begin() {
+        return Duration.ZERO;
+    }
+
+    /** Logs the operations with the paths of their files, and retries while mfsmaster is busy or suspended. */
+    @Override
+    public Optional<Duration> runRound() {
+        return unverified.isEmpty() || log() ? Optional.empty() : Optional.of(INTERVAL);
+    }
+
+    /** Returns whether all operations have been logged. */
+    private boolean log() {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            for (; logged < unverified.size(); logged++) {
+                Unverified next = unverified.get(logged);
+                long inode = next.operation().inode();
+                LOG.log(
+                        Level.WARNING,
+                        "could not verify the operation on {0} ({1}): {2}",
+                        next.operation().describe(),
+                        inode == 0 ? "unknown file" : Printable.of(master.path(inode)),
+                        next.reason());
+            }
+            return true;
+        } catch (IOException e) {
+            // The health check reports an mfsmaster that does not reply.
+            LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about unverified chunks: " + e.getMessage());
+        }
+        return false;
+    }
+
+    /**
+     * Returns a message with the number of chunks that have no valid copy, and with the unverified chunk operations
+     * that may be the cause; empty if no chunk is missing. The message has no file names, because the status is served
+     * without authentication.
+     */
+    Optional<Problem> problem(long missing) {
+        if (missing == 0 || (unverified.isEmpty() && !earlierUnverified)) {
+            return Optional.empty();
+        }
+        String named = unverified.stream()
+                .limit(MAX_NAMED)
+                .map(each -> each.operation().describe())
+                .collect(Collectors.joining(", "));
+        String cause = unverified.isEmpty()
+                ? "an earlier takeover could not verify some chunk operations; see `mfsha history`"
+                : "the takeover could not verify " + unverified.size() + " chunk operations, such as on " + named
+                        + "; the leader's log names the files";
+        return Optional.of(ProblemId.CHUNKS_MISSING.problem(
+                Problem.CLUSTER,
+                missing + " chunks have no valid copy, and " + cause,
+                "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair"));
+    }
+}

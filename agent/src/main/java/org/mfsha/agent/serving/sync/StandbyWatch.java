@@ -1,0 +1,148 @@
+package org.mfsha.agent.serving.sync;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.HealthTable;
+import org.mfsha.agent.cluster.Members;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.PeerTable;
+import org.mfsha.agent.config.ClusterConfig;
+import org.mfsha.agent.serving.tasks.LeaderTask;
+import org.mfsha.agent.workers.Workers;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.protocol.Event;
+import org.mfsha.core.replica.SynchronousStandbys;
+import org.mfsha.linux.BootClock;
+import org.mfsha.linux.net.AckKey;
+import org.mfsha.linux.net.Interposer;
+
+/**
+ * Drives {@link SyncReplication}: checks the standbys periodically, passes its proposals to the core, and keeps a
+ * subscription to the acknowledgements of each other candidate.
+ */
+public final class StandbyWatch implements LeaderTask {
+    private static final Logger LOG = System.getLogger(StandbyWatch.class.getName());
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
+    private static final long RETRY_MILLIS = 100;
+
+    private final SyncReplication sync;
+    private final Interposer interposer;
+    private final Members members;
+    private final PeerTable peers;
+    private final HealthTable health;
+    private final Network network;
+    private final EventQueue events;
+    private final LongSupplier epoch;
+    private final CountDownLatch closed;
+    private final Set<NodeId> subscribed = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param epoch supplies the current epoch
+     * @param closed released when this node stops serving
+     */
+    public StandbyWatch(
+            SyncReplication sync,
+            Interposer interposer,
+            Members members,
+            PeerTable peers,
+            HealthTable health,
+            Network network,
+            EventQueue events,
+            LongSupplier epoch,
+            CountDownLatch closed) {
+        this.sync = sync;
+        this.interposer = interposer;
+        this.members = members;
+        this.peers = peers;
+        this.health = health;
+        this.network = network;
+        this.events = events;
+        this.epoch = epoch;
+        this.closed = closed;
+    }
+
+    @Override
+    public Duration begin() {
+        return CHECK_INTERVAL;
+    }
+
+    @Override
+    public Optional<Duration> runRound() {
+        interposer.allowEarlyOpens(health.allCandidatesPresumeOpens(members.cluster()));
+        Set<NodeId> candidates = otherCandidates();
+        Set<NodeId> hot = candidates.stream()
+                .filter(node ->
+                        peers.of(node).filter(seen -> seen.status().hot()).isPresent())
+                .collect(Collectors.toSet());
+        sync.check(candidates, hot, BootClock.nanos()).ifPresent(this::propose);
+        for (NodeId standby : candidates) {
+            if (sync.needsAcks() && subscribed.add(standby)) {
+                Workers.startWhenPossible("acks-" + standby, () -> keepSubscribed(standby));
+            }
+        }
+        return Optional.of(CHECK_INTERVAL);
+    }
+
+    private Set<NodeId> otherCandidates() {
+        ClusterConfig nodes = members.cluster();
+        return nodes.candidates().stream()
+                .filter(node -> !node.equals(nodes.self()))
+                .map(node -> new NodeId(node.name()))
+                .collect(Collectors.toSet());
+    }
+
+    private void propose(SynchronousStandbys.Awaited awaited) {
+        var event = new Event.SyncStandbysChanged(epoch.getAsLong(), awaited.standbys(), awaited.clientAckedBefore());
+        events.post(event);
+    }
+
+    private boolean needsAcks() {
+        return closed.getCount() > 0 && sync.needsAcks();
+    }
+
+    private void keepSubscribed(NodeId standby) throws InterruptedException {
+        try {
+            while (needsAcks() && otherCandidates().contains(standby)) {
+                if (!runSubscription(standby)) {
+                    sync.onDisconnected(standby);
+                    boolean _ = closed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            }
+        } finally {
+            sync.onDisconnected(standby);
+            subscribed.remove(standby);
+        }
+    }
+
+    /**
+     * Subscribes to a standby and reads its keepalives until the reply stream, whose length is limited, ends or another
+     * link becomes the best one. The caller then subscribes again immediately. Returns false if no keepalive arrived.
+     */
+    private boolean runSubscription(NodeId standby) {
+        boolean receivedKeepalive = false;
+        var key = AckKey.random();
+        var self = new NodeId(members.cluster().self().name());
+        try (var subscription = AckSubscription.open(network, self, standby, epoch.getAsLong(), key)) {
+            sync.subscribe(standby, subscription.link().local(), subscription.standbyAddress(), key);
+            while (needsAcks() && subscription.replies().awaitKeepAlive()) {
+                receivedKeepalive = true;
+                if (!subscription.link().equals(network.linkTo(standby))) {
+                    break;
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, () -> standby + " is not acknowledging changelog entries: " + e.getMessage());
+        }
+        return receivedKeepalive;
+    }
+}

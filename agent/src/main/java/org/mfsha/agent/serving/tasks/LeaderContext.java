@@ -1,0 +1,30 @@
+package org.mfsha.agent.serving.tasks;
+
+import org.mfsha.agent.cluster.ClusterState;
+import org.mfsha.agent.cluster.DeletionProtocol;
+import org.mfsha.agent.cluster.EventQueue;
+import org.mfsha.agent.cluster.KnownChunkservers;
+import org.mfsha.agent.cluster.KnownConnections;
+import org.mfsha.agent.cluster.Network;
+import org.mfsha.agent.cluster.StepDown;
+import org.mfsha.agent.master.MasterLauncher;
+import org.mfsha.agent.serving.vip.VirtualIp;
+import org.mfsha.agent.status.ProblemRegistry;
+
+/**
+ * The parts of the agent from which the leader's tasks are created at each takeover. A task itself takes only those
+ * that it uses.
+ *
+ * @param connections the known client connections of the leader
+ */
+public record LeaderContext(
+        ClusterState cluster,
+        Network network,
+        EventQueue events,
+        KnownChunkservers chunkservers,
+        DeletionProtocol deletions,
+        StepDown stepDown,
+        ProblemRegistry problems,
+        MasterLauncher launcher,
+        VirtualIp virtualIp,
+        KnownConnections connections) {}

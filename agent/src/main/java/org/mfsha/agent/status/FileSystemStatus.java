@@ -1,0 +1,17 @@
+package org.mfsha.agent.status;
+
+import java.util.Optional;
+
+/**
+ * The file system as the leader's mfsmaster describes it. Immutable.
+ *
+ * @param chunkservers the chunkservers; empty during their registration, or if mfsmaster does not reply
+ * @param mounts the mounts; empty shortly after a takeover, or if mfsmaster does not reply
+ * @param chunks the chunks of all files; empty whenever the chunkservers are
+ */
+public record FileSystemStatus(
+        Optional<PeerCounts> chunkservers, Optional<PeerCounts> mounts, Optional<ChunkCounts> chunks) {
+    /** The value if no leader describes the file system. */
+    public static final FileSystemStatus UNKNOWN =
+            new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.empty());
+}

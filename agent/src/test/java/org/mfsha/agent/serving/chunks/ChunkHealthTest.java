@@ -1,0 +1,139 @@
+package org.mfsha.agent.serving.chunks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mfsha.agent.serving.chunks.TestChunkservers.server;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.status.ChunkCounts;
+import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemId;
+import org.mfsha.moosefs.wire.ChunkProgress;
+import org.mfsha.moosefs.wire.ChunkserverList;
+import org.mfsha.moosefs.wire.ChunkserverList.Chunkserver;
+import org.mfsha.moosefs.wire.StorageClasses;
+import org.mfsha.moosefs.wire.StorageClasses.Rule;
+import org.mfsha.moosefs.wire.StorageClasses.StorageClass;
+
+/** The hosts m1, m2 and m3 have the labels A, B and C. */
+final class ChunkHealthTest {
+
+    private final ChunkHealth health = new ChunkHealth(address -> address.replace("10.0.0.", "m"));
+    private final List<Chunkserver> servers =
+            new ArrayList<>(List.of(server(1, 9422, true), server(2, 9422, true), server(3, 9422, true)));
+    private List<IntPredicate> copies = List.of(_ -> true, _ -> true);
+    private long missing;
+    private boolean sawThemVanish = true;
+    private long now;
+
+    private void connectM3(boolean connected) {
+        servers.set(2, server(3, 9422, connected));
+    }
+
+    /** Takes a sample ten seconds later. Some of the chunks with one copy were created so. */
+    private ChunkHealth.Report sample(long withOneCopy, long createdSo) {
+        var lazy = new StorageClass("lazy", true, 1, List.of(new Rule(copies, 0, 100, createdSo)));
+        var chunks = new ChunkProgress(0, 0, withOneCopy, missing, false, false, 2, 2, 1, 2_000, 7);
+        var classes = new StorageClasses(List.of(lazy), withOneCopy);
+        now += Duration.ofSeconds(10).toNanos();
+        return health.update(
+                new ChunkHealth.Sample(
+                        new ChunkserverList(servers), chunks, Optional.of(classes), missing, sawThemVanish, false),
+                now,
+                Instant.EPOCH.plusNanos(now));
+    }
+
+    @Test
+    void problemsOfAStoppedChunkserverNameItsHost() {
+        connectM3(false);
+
+        assertThat(sample(1_563, 0).problems())
+                .allMatch(problem ->
+                        problem.subject().equals("m3") && problem.remedy().contains("on m3"))
+                .extracting(Problem::id)
+                .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED, ProblemId.CHUNKS_ENDANGERED);
+    }
+
+    @Test
+    void repairWithAllChunkserversNeedsNoAction() {
+        assertThat(sample(5, 0).problems())
+                .singleElement()
+                .extracting(Problem::remedy)
+                .asString()
+                .startsWith("no action is needed");
+    }
+
+    @Test
+    void harmlessAbsenceIsAProblemOnlyAfterTheGracePeriodAndKeepsItsTime() {
+        connectM3(false);
+        ChunkHealth.Report first = sample(0, 0);
+
+        assertThat(first.problems()).isEmpty();
+        assertThat(sample(0, 0)).isEqualTo(first);
+        assertThat(sample(0, 0).problems())
+                .extracting(Problem::id)
+                .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED);
+    }
+
+    @Test
+    void newChunksOfAClassThatCreatesOneCopyAreNotEndangered() {
+        assertThat(sample(5, 5).problems()).isEmpty();
+        assertThat(sample(5, 5).chunks()).isEqualTo(new ChunkCounts(2_000, 0, 0, 7 + 5));
+    }
+
+    @Test
+    void otherChunksBesideThemAreEndangeredFromTheSecondSample() {
+        assertThat(sample(6, 5).chunks().endangered()).isZero();
+        assertThat(sample(6, 5).chunks().endangered()).isOne();
+    }
+
+    @Test
+    void suchAClassIsEndangeredFromAnAbsenceUntilItsRepair() {
+        assertThat(sample(5, 5).chunks().endangered()).isZero();
+        connectM3(false);
+        assertThat(sample(50, 50).chunks().endangered()).isEqualTo(50);
+        connectM3(true);
+        assertThat(sample(30, 30).chunks().endangered()).isEqualTo(30);
+        assertThat(sample(4, 4).chunks().endangered()).isZero();
+        assertThat(sample(30, 30).chunks().endangered()).isZero();
+    }
+
+    @Test
+    void retiredChunkserverDoesNotEndangerNewChunksOfSuchAClass() {
+        servers.add(server(4, 9422, false));
+        assertThat(sample(0, 0).chunks().endangered()).isZero();
+        assertThat(sample(5, 5).chunks().endangered()).isZero();
+
+        connectM3(false);
+        assertThat(sample(50, 50).chunks().endangered()).isEqualTo(50);
+    }
+
+    @Test
+    void hostWithTwoChunkserversIsReportedOnlyIfAClassFitsOnIt() {
+        servers.add(server(2, 9522, true));
+        assertThat(sample(0, 0).problems()).extracting(Problem::subject).containsExactly("m2");
+
+        copies = List.of(labels -> labels == 1, labels -> labels == 2);
+        assertThat(sample(0, 0).problems()).isEmpty();
+
+        copies = List.of(_ -> true, _ -> true, _ -> true);
+        assertThat(sample(0, 0).problems()).isEmpty();
+    }
+
+    @Test
+    void missingChunkIsEndangeredOnlyIfItVanishedWithTheAbsentChunkserver() {
+        connectM3(false);
+        missing = 1;
+        assertThat(sample(0, 0).problems()).extracting(Problem::id).contains(ProblemId.CHUNKS_ENDANGERED);
+
+        sawThemVanish = false;
+        assertThat(sample(0, 0).problems())
+                .extracting(Problem::id)
+                .containsExactly(ProblemId.CHUNKSERVERS_DISCONNECTED, ProblemId.CHUNKS_MISSING);
+    }
+}
