@@ -8,7 +8,8 @@
  *   <li>Entry points: {@code cli}, {@code runtime}.
  *   <li>Administration: {@code admin}.
  *   <li>Services: {@code role}, {@code replication}, {@code serving}, {@code backup}.
- *   <li>Infrastructure: {@code cluster}, {@code master}, {@code storage}, {@code config}, {@code workers}.
+ *   <li>Infrastructure: {@code cluster}, {@code master}, {@code storage}, {@code config}, {@code workers},
+ *       {@code status}, {@code control}, {@code requests}, {@code messages}, {@code transport}, {@code crypto}.
  * </ol>
  */
 package org.mfsha.agent;

@@ -8,13 +8,13 @@
  * {@link org.mfsha.agent.cluster.CurrentView}. {@link org.mfsha.agent.cluster.Network} sends this node's messages and
  * requests.
  *
- * <p>The subpackages are:
+ * <p>It builds on these packages:
  *
  * <ul>
- *   <li>{@link org.mfsha.agent.messages}: serialization of the messages between agents.
+ *   <li>{@link org.mfsha.agent.messages}: the datagrams between agents, and the encoding of all messages.
+ *   <li>{@link org.mfsha.agent.requests}: the requests between agents.
  *   <li>{@link org.mfsha.agent.transport}: UDP and TCP transport for these messages.
  *   <li>{@link org.mfsha.agent.crypto}: their encryption and authentication.
- *   <li>{@link org.mfsha.agent.control}: the control socket between CLI commands and the local agent.
  *   <li>{@link org.mfsha.agent.status}: the cluster status, as records, text and JSON.
  * </ul>
  */

@@ -1,22 +1,20 @@
 /**
- * Promotes a hot standby to the serving master, and runs the leader's tasks while it serves.
+ * Contains the serving master and the leader's tasks. {@link org.mfsha.agent.serving.ActiveMaster} creates the tasks
+ * after a takeover, and drains the clients before a switchover. {@link org.mfsha.agent.serving.ReservationTransfer} and
+ * {@link org.mfsha.agent.serving.AbsentMountsTransfer} pass the leader's state to its successor.
  *
- * <p>{@link org.mfsha.agent.serving.promotion.StandbyPromotion} implements the final steps of the protocol, in this order:
- * persist the epoch, add the virtual IP, and append the takeover entries. {@link org.mfsha.agent.serving.promotion.GateOpening}
- * then opens the gate, waits until mfsmaster is listening, and announces the virtual IP.
+ * <p>Each subpackage has one subject:
  *
- * <p>{@link org.mfsha.agent.serving.ActiveMaster} then maintains the leader log, preallocates disk space for it, checks
- * that mfsmaster responds, broadcasts the list of connections that the next leader will need
- * ({@link org.mfsha.agent.serving.connections.ConnectionMonitor}), and runs synchronous replication
- * ({@link org.mfsha.agent.serving.sync.SyncReplication}). It also protects chunk copies
- * ({@link org.mfsha.agent.serving.chunks.ChunkTasks}). One {@link org.mfsha.agent.serving.tasks.Leadership} starts and ends these
- * tasks. They post their events directly to the core's queue.
- * {@link org.mfsha.agent.serving.tasks.RetryUntilDone} repeats operations that must eventually succeed.
- *
- * <p>{@link org.mfsha.agent.serving.promotion.Adoption} runs at most once per cluster, before the first takeover. It stops the
- * mfsmaster that was serving before mfsha was set up, transparently for clients.
- *
- * <p>The subpackage {@link org.mfsha.agent.serving.vip} announces the virtual IP and manages the firewall rules.
- * {@link org.mfsha.agent.serving.proxy} relays client connections during the recovery after a takeover.
+ * <ul>
+ *   <li>{@link org.mfsha.agent.serving.promotion}: the steps from a hot standby to the serving master.
+ *   <li>{@link org.mfsha.agent.serving.tasks}: the threads and the lifetime of the leader's tasks.
+ *   <li>{@link org.mfsha.agent.serving.changelog}: the leader log.
+ *   <li>{@link org.mfsha.agent.serving.sync}: synchronous replication.
+ *   <li>{@link org.mfsha.agent.serving.health}: the detection of a hung mfsmaster.
+ *   <li>{@link org.mfsha.agent.serving.chunks}: the protection of chunk copies.
+ *   <li>{@link org.mfsha.agent.serving.connections}: the connections of mounts and chunkservers.
+ *   <li>{@link org.mfsha.agent.serving.vip}: the announcements of the virtual IP, and the firewall.
+ *   <li>{@link org.mfsha.agent.serving.proxy}: the relay of client connections during the recovery.
+ * </ul>
  */
 package org.mfsha.agent.serving;

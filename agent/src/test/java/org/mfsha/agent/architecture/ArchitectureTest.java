@@ -172,6 +172,7 @@ final class ArchitectureTest {
                         "..agent.backup.verify",
                         "..agent.cluster",
                         "..agent.messages",
+                        "..agent.requests",
                         "..agent.master..",
                         "..agent.storage")
                 .check(ALL);

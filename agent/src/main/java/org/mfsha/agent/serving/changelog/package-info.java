@@ -1,0 +1,9 @@
+/**
+ * Maintains the leader log, which is the agent's copy of the entries that the serving mfsmaster writes.
+ *
+ * <p>{@link org.mfsha.agent.serving.changelog.ChangelogTailer} appends the entries to the
+ * {@link org.mfsha.agent.serving.changelog.LeaderLog}, and {@link org.mfsha.agent.serving.changelog.DiskReserve}
+ * preallocates disk space for them. {@link org.mfsha.agent.serving.changelog.Salvage} copies the last entries of an
+ * mfsmaster that has stopped.
+ */
+package org.mfsha.agent.serving.changelog;

@@ -1,0 +1,10 @@
+/**
+ * Protects chunk copies while this node serves. {@link org.mfsha.agent.serving.chunks.ChunkTasks} creates the tasks.
+ *
+ * <p>{@link org.mfsha.agent.serving.chunks.ChunkMonitor} polls mfsmaster, keeps the
+ * {@link org.mfsha.agent.serving.chunks.Placeholders} for absent chunkservers, and starts the chunk jobs.
+ * {@link org.mfsha.agent.serving.chunks.DeferralLoop} and {@link org.mfsha.agent.serving.chunks.DeletionVerifier}
+ * handle the deletions of chunks. {@link org.mfsha.agent.serving.chunks.RevertedChunkReporter} finds the files whose
+ * outdated copies mfsmaster has declared current.
+ */
+package org.mfsha.agent.serving.chunks;

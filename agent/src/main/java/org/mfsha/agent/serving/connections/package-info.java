@@ -1,0 +1,9 @@
+/**
+ * Monitors the connections of mounts and chunkservers to the leader.
+ *
+ * <p>{@link org.mfsha.agent.serving.connections.ConnectionMonitor} broadcasts the list that the next leader needs, and
+ * reports if clients cannot reach this node. {@link org.mfsha.agent.serving.connections.MountMonitor} reports mounts
+ * that are absent or refused. {@link org.mfsha.agent.serving.connections.LateAnnouncements} and
+ * {@link org.mfsha.agent.serving.connections.ChunkserverWakeup} help absent peers to reconnect.
+ */
+package org.mfsha.agent.serving.connections;
