@@ -272,12 +272,12 @@ public final class Network implements Requester, AutoCloseable {
             case Message.Promise promise -> promise.memberSet();
             default -> MemberSet.CONFIGURED;
         };
-        rejectPredecessors(memberSet);
         int port = members.cluster().agentPort();
         for (MemberSet.Member member : memberSet.members()) {
             transport.registerPeer(
                     member.id().name(), Addresses.parse(member.address()).withPort(port));
         }
+        rejectPredecessors(memberSet); // Last, because an invalid address must discard the whole message.
     }
 
     /** Updates the transport's peers after a membership change. */

@@ -20,6 +20,7 @@ import org.mfsha.core.MemberSet;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import tools.jackson.core.JacksonException;
 import tools.jackson.dataformat.cbor.CBORMapper;
+import tools.jackson.dataformat.cbor.CBORWriteFeature;
 
 /**
  * Encodes and decodes all messages between agents: datagrams, requests and replies. The encoding is CBOR (RFC 8949),
@@ -43,6 +44,7 @@ public final class PeerCodec {
     /** Jackson's own mapping of addresses could resolve host names. */
     private static final CBORMapper MAPPER = RecordMapping.configure(
                     CBORMapper.builder(), RecordMapping.Layout.POSITIONAL)
+            .enable(CBORWriteFeature.LENIENT_UTF_ENCODING) // Half of a surrogate pair would fail the sender.
             .addModule(mappedAs(Inet4Address.class, byte[].class, Inet4Address::getAddress, PeerCodec::ipv4))
             .addModule(mappedAs(InetSocketAddress.class, Endpoint.class, Endpoint::of, Endpoint::toAddress))
             .addModule(mappedAs(ChangelogEntry.class, Entry.class, Entry::of, Entry::toEntry))

@@ -3,6 +3,7 @@ package org.mfsha.agent.messages;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.Scope;
@@ -168,7 +169,9 @@ public sealed interface PeerMessage {
         /** The number of connections that fits into a datagram. */
         public static final int MAX_CONNECTIONS = 80;
 
+        /** Copies the list, and limits the stall to a range in which a receiver can calculate with it. */
         public Connections {
+            stall = Duration.ofMillis(Math.clamp(TimeUnit.MILLISECONDS.convert(stall), 0, Integer.MAX_VALUE));
             connections = List.copyOf(connections);
         }
     }

@@ -69,7 +69,7 @@ public final class ReplyWriter<R extends Record> {
             }
         }
         throw new IOException("the request " + type.name() + " did not finish within " + timeout.toSeconds()
-                + " s; check this node's disk");
+                + " s; check this node's log and its disk");
     }
 
     private synchronized void write(byte[] message) throws IOException {

@@ -211,7 +211,7 @@ final class Candidate implements LocalNode {
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);
         replica.addHandlers(handlers);
         configSync.addHandlers(handlers);
-        requestServers = cluster.network().serve(handlers.refuseOthers("this node is not a witness"));
+        requestServers = cluster.network().serve(handlers);
     }
 
     @Override

@@ -23,11 +23,6 @@ public record ResendOutcome(
         absentSessions = absentSessions.stream().limit(MAX_SESSIONS).toList();
     }
 
-    /** Creates an outcome without the names of the mounts, as release 0.5.0 reports it. */
-    public ResendOutcome(int failedCount, List<String> failed, List<Long> absentSessions) {
-        this(failedCount, failed, absentSessions, Optional.empty());
-    }
-
     /** Returns the lines for the operator. */
     public List<String> warnings() {
         List<String> lines = new ArrayList<>();

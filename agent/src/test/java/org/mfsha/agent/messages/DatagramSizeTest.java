@@ -51,9 +51,15 @@ final class DatagramSizeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"32, 1, 5", "32, 3, 2", "12, 1, 9", "4, 1, 14", "4, 3, 3"})
+    @CsvSource({"32, 1, 5", "32, 3, 2", "12, 1, 8", "6, 1, 10", "6, 3, 3"})
     void promiseWithLargestMembershipAndLongestLineage(int nameLength, int addresses, int leastMembers)
             throws IOException {
+        for (int round = 0; round < 100; round++) {
+            assertElectionFits(nameLength, addresses, leastMembers);
+        }
+    }
+
+    private void assertElectionFits(int nameLength, int addresses, int leastMembers) throws IOException {
         MemberSet members = largestMembership(nameLength, addresses);
         List<NodeId> nodes = members.members().stream().map(Member::id).toList();
         Lineage lineage = longestLineage(nodes);
@@ -79,7 +85,7 @@ final class DatagramSizeTest {
         List<Member> members = new ArrayList<>();
         do {
             String all = address() + (addresses > 1 ? "+" + address() + "+" + ipv6Address() : "");
-            members.add(new Member(node(nameLength), NodeKind.CANDIDATE, all));
+            members.add(new Member(node(nameLength), NodeKind.CANDIDATE, all, random.nextInt(1_000)));
         } while (PeerCodec.fitsIntoDatagram(new MemberSet(members)));
         members.removeLast();
         return new MemberSet(members);

@@ -97,6 +97,14 @@ final class PeerCodecTest {
     }
 
     @Test
+    void replacesHalfOfASurrogatePair() throws IOException {
+        record Text(String value) {}
+        byte[] sent = PeerCodec.encode(Text.class, new Text("a" + Character.MIN_HIGH_SURROGATE));
+
+        assertThat(PeerCodec.decode(Text.class, sent)).isEqualTo(new Text("a\ufffd"));
+    }
+
+    @Test
     void readsUnknownProblemId() throws IOException {
         byte[] sent = PeerCodec.encode(Flag.class, new Flag("m1", ProblemId.COLD_START));
 

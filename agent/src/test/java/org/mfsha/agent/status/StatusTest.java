@@ -201,7 +201,7 @@ final class StatusTest {
 
     @Test
     void historyNamesFailedResentRequestsAndAbsentSessions() {
-        var resends = new ResendOutcome(3, List.of("exchange in inode 5 by session 3"), List.of(7L));
+        var resends = new ResendOutcome(3, List.of("exchange in inode 5 by session 3"), List.of(7L), Optional.empty());
         RecoveryStatus recovery = StatusExamples.recovered(Optional.empty(), Optional.empty(), Optional.of(resends));
 
         assertThat(StatusText.render(TAKEOVER.withRecovery(Optional.of(RecoveryRecord.of(recovery)))))

@@ -33,9 +33,12 @@ public record AppendReservations(Set<Long> sessions, List<Reserved> files, Optio
     /**
      * Copies the collections.
      *
-     * @throws IllegalArgumentException if there are files but no writer
+     * @throws IllegalArgumentException if there are too many files, or files but no writer
      */
     public AppendReservations {
+        if (files.size() > MAX_FILES) {
+            throw new IllegalArgumentException("too many files with append reservations: " + files.size());
+        }
         if (!files.isEmpty() && writer.isEmpty()) {
             throw new IllegalArgumentException("append reservations need a session through which they are restored");
         }

@@ -75,7 +75,7 @@ public final class MetaloggerClient implements AutoCloseable {
 
     /**
      * Makes {@link #registerResume} request the reply records too, and returns this client. A master without the
-     * interposer, or with that of release 0.5.0, ignores the request.
+     * interposer ignores the request.
      *
      * @param sink receives each record during {@link #next}, normally before its entry is returned
      */
