@@ -130,10 +130,10 @@ public final class Requests {
      */
     public record Subscription(NodeId leader, long epoch, AckKey key, Inet4Address address) {}
 
-    /** @param port the UDP port from which a standby sends acknowledgements; empty if it does not follow the leader */
+    /** The UDP port from which a standby sends acknowledgements; empty if it does not follow the leader. */
     public record AckSource(Optional<Integer> port) {}
 
-    /** @param finished whether the standby's mfsmaster has replayed the entries */
+    /** States whether the standby's mfsmaster has replayed the entries. */
     public record Replay(boolean finished) {}
 
     /**

@@ -35,7 +35,6 @@ class DeletionProtocolTest {
         DeletionProtocol record = new DeletionProtocol(this, LEASE, now);
         boolean reachable = true;
         boolean lease;
-        int received;
 
         Node(String name) {
             this.name = name;
@@ -90,7 +89,6 @@ class DeletionProtocolTest {
             assertThat(message.running().size() + message.finished().size()).isLessThanOrEqualTo(Deletions.MAX_ENTRIES);
             for (Node node : nodes) {
                 if (node.name.equals(to) && reachable && node.reachable) {
-                    node.received++;
                     network.add(() -> node.record.accept(name, message, now));
                 }
             }

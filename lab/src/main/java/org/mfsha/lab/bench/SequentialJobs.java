@@ -19,9 +19,6 @@ import java.util.stream.LongStream;
  * One thread must control the jobs.
  */
 final class SequentialJobs implements AutoCloseable {
-    /** The resolution of the throughput over time. */
-    private static final long STEP_NANOS = Duration.ofMillis(500).toNanos();
-
     private static final int FILE_BYTES = 4096;
 
     private final Map<String, FutureTask<long[]>> jobs = new LinkedHashMap<>();

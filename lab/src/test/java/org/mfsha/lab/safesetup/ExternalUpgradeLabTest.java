@@ -27,8 +27,8 @@ class ExternalUpgradeLabTest {
     private static final String LAUNCHER = """
             #!/bin/sh
             # The agent's arguments are: run -c LAB/HOST/etc/mfsha.cfg
-            if [ "$1" = run ] && [ ! -e "${3%%/etc/*}/upgraded" ]; then exec env -u MFSHA_HOME '%s' "$@"; fi
-            exec '%s' "$@"
+            if [ "$1" = run ] && [ ! -e "${3%/etc/*}/upgraded" ]; then exec env -u MFSHA_HOME 'PREVIOUS' "$@"; fi
+            exec 'CURRENT' "$@"
             """;
 
     @Test
@@ -62,7 +62,8 @@ class ExternalUpgradeLabTest {
         LabSpec spec = Cluster.spec().withHosts(2, 0, 1, 1);
         Path launcher = Files.writeString(
                 directory.resolve("mfsha"),
-                LAUNCHER.formatted(directory.resolve("usr/bin/mfsha"), spec.agentProgram()));
+                LAUNCHER.replace("PREVIOUS", directory.resolve("usr/bin/mfsha").toString())
+                        .replace("CURRENT", spec.agentProgram().toString()));
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
         return spec.withAgentProgram(launcher);
     }

@@ -30,7 +30,7 @@ public final class ClientPackets {
         return writeEnd(id, inode, chunk, 100, 100);
     }
 
-    /** @param sent the number of bytes that were sent, from the start of the file */
+    /** Returns the end of a write that has sent the given number of bytes, from the start of the file. */
     public static Packet writeEnd(int id, int inode, long chunk, long length, int sent) {
         return packet(
                 436,

@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 final class TraceDigests {
     private TraceDigests() {}
 
-    /** @param args the number of random seeds, and the number of seeds of each {@link Script} */
+    /** Takes two arguments: the number of random seeds, and the number of seeds of each {@link Script}. */
     public static void main(String[] args) {
         Security.insertProviderAt(new FixedSeeds(), 1);
         LongStream.range(0, Long.parseLong(args[0])).forEach(TraceDigests::print);
