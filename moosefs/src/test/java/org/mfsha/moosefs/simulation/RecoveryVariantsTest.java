@@ -48,7 +48,7 @@ final class RecoveryVariantsTest {
             # A write waits for the chunkservers.
             registration.UnregisteredChunks, delays, writable, true, TWO_COPIES, 20
             # REPAIR waits for registration.
-            registration.UnregisteredChunks, delays, finished, true, NO_ERASED_CHUNK, 20
+            registration.UnregisteredChunks, delays, finished, true, NO_ERASED_CHUNK, 97
             # A shared chunk's lock is not taken over.
             locks.InheritedLocks, admits, canBeFenced, true, WRITES_SURVIVE, 1472
             # A snapshot waits while a lock is taken over.
@@ -79,7 +79,7 @@ final class RecoveryVariantsTest {
             caches.Caches, adaptRequest, coversAllFiles, false, NO_STALE_READ, -383
             # The next leader gets the overtaken files, and the recorded replies.
             late.LateMounts, overdue, hasGivenUp, true, APPENDS_SURVIVE, -700
-            RecoveryPolicy, inherit, isStillAbsent, false, ORIGINAL_RESULT, -990
+            RecoveryPolicy, inherit, isStillAbsent, false, ORIGINAL_RESULT, -984
             # It also fails the write to a chunk that the first takeover has undone.
             commands.UndoneWrites, filesOf, mayExist, false, WRITES_SURVIVE, -1597
             """)

@@ -28,8 +28,8 @@ import org.mfsha.moosefs.wire.Packet;
  * <p>If a change has a reply record, its sender is known, and {@link RecordedReplies} recognizes the resent request. It
  * gets its original reply, or an error if it could also be a new request. No other session is affected.
  *
- * <p>A request without a record is executed again, as after a restart of plain MooseFS. The only exception are the
- * {@link UnrecordedOperations}, which fail.
+ * <p>A request without a record is executed again, as after a restart of plain MooseFS. Only the
+ * {@link UnrecordedOperations} fail instead.
  */
 public final class Resends {
     /**
