@@ -52,7 +52,7 @@ public final class Scenario {
     /** Virtual time in nanoseconds. Starts close to the overflow of a long, which a monotonic clock may reach. */
     public long now = Long.MAX_VALUE - Duration.ofHours(1).toNanos();
 
-    /** @param openers the sessions that have each inode open */
+    /** Starts a recovery after a crash, with the sessions that have each inode open. */
     public Scenario(Map<Long, Set<Long>> openers, OpenWrite... writes) {
         this(inherited(openers, writes), true, Duration.ofMillis(600));
     }

@@ -77,7 +77,7 @@ public final class Sessions {
     private long stragglersGoneAt;
     private Optional<Suspension> lastSuspension = Optional.empty();
 
-    /** @param outage for how long the clients may have been without a master at {@code now} */
+    /** Creates the table, for clients that may have been without a master for {@code outage} at {@code now}. */
     public Sessions(Duration outage, long now) {
         absent.disconnectedAt = now - outage.toNanos();
         absent.goneAt = now + RECONNECT_TIMEOUT;
