@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -84,12 +85,12 @@ class ReleaseUpgradeLabTest {
         String previous = runningVersion("m2");
         awaitProtectedCluster();
 
-        Commands.Result refusal = hosts.machine("m2").attempt("sh", "-c", "dpkg --install ./mfsha_*.deb");
+        Commands.Result refusal = hosts.machine("m2").attempt("sh", "-c", "dpkg --install /root/mfsha_*.deb");
         assertThat(refusal.exit()).isNotZero();
         assertThat(refusal.output()).contains("systemctl stop mfsha");
         assertThat(hosts.machine("m2").run("mfsha", "--version")).startsWith("mfsha " + previous + ",");
 
-        run(UPGRADE, UPGRADE.steps(CHAPTER));
+        upgradeAll();
         awaitProtectedCluster();
         for (String host : Hosts.NAMES) {
             assertThat(runningVersion(host)).isNotEqualTo(previous);
@@ -98,7 +99,7 @@ class ReleaseUpgradeLabTest {
         awaitProtectedCluster();
 
         hosts.replacePackageFile(PackageFile.previousRelease());
-        run(UPGRADE, UPGRADE.steps(CHAPTER));
+        upgradeAll();
         awaitProtectedCluster();
         assertThat(runningVersion("m2")).isEqualTo(previous);
 
@@ -114,14 +115,14 @@ class ReleaseUpgradeLabTest {
     void mixedClusterNamesTheCauseAndNeverHasTwoMasters() throws Exception {
         awaitProtectedCluster();
 
-        upgradeAlone("m2");
+        upgrade(List.of("m2"));
         awaitStatus("m2", "the problem", status -> status.hasProblem("release-incompatible", "m1"));
         workload.awaitProgress(System.nanoTime(), PROGRESS_OPERATIONS, Hosts.TIMEOUT);
         assertThat(hosts.leader().map(AgentStatus::node)).contains("m1");
         assertThat(hosts.machine("m1").run("journalctl", "--unit=mfsha")).contains("unsupported protocol version");
 
         // The new agents now have the quorum, but m2 lacks the changes that m1 has made meanwhile.
-        upgradeAlone("w1");
+        upgrade(List.of("w1"));
         awaitStatus("m2", "its refusal", status -> status.isNotReady("m2", "entries-missing"));
         awaitStatus("m1", "the end of its lease", status -> status.leaseRemainingMillis() <= 0);
         assertThat(hosts.machine("m2").attempt("mfsha", "force-new-cluster").output())
@@ -129,14 +130,26 @@ class ReleaseUpgradeLabTest {
         assertThat(hosts.machine("m2").run("ss", "--no-header", "--listening", "--tcp", "sport = :9421"))
                 .isEmpty();
 
-        upgradeAlone("m1");
+        upgrade(List.of("m1"));
         awaitProtectedCluster();
         awaitStatus("m2", "the end of the problem", status -> !status.hasProblem("release-incompatible"));
     }
 
-    private void upgradeAlone(String host) throws Exception {
+    /** Handles the leader last, as the note advises. */
+    private void upgradeAll() throws Exception {
+        String leader = hosts.leader().orElseThrow().node();
+        upgrade(Hosts.NAMES.stream()
+                .sorted(Comparator.comparing(leader::equals))
+                .toList());
+    }
+
+    /** Runs the commands of the note. A {@link GuideRunner} would wait for a healthy cluster before each. */
+    private void upgrade(List<String> names) throws Exception {
+        assertThat(UPGRADE.steps(CHAPTER)).isNotEmpty();
         for (Step step : UPGRADE.steps(CHAPTER)) {
-            run(UPGRADE, List.of(new Step(step.line(), List.of(host), step.command(), step.expectedOutput())));
+            for (String host : names) {
+                hosts.machine(host).run("bash", "-c", "cd /root && " + step.command());
+            }
         }
     }
 
