@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param failedCount the number of possibly resent requests that the proxy failed with {@code EIO}, up to 1,000
  * @param failed the first of these requests; the leader's log lists all, with their file names
- * @param absentSessions the first MooseFS sessions that may have such a request, but did not reconnect in time
+ * @param absentSessions the first MooseFS sessions that have a recorded exchange or append, but did not reconnect in
+ *     time
  * @param absentMounts the hosts and mount points of the first of these sessions, and the number of the others
  */
 public record ResendOutcome(

@@ -3,15 +3,18 @@ package org.mfsha.moosefs.recovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.mfsha.moosefs.takeover.clients.Effect.Operation;
 import org.mfsha.moosefs.takeover.clients.RecordedChange;
 
 /**
  * What a leader knows about the mounts that have not been recovered since its takeover, and what the changelog does not
  * show. The standbys fetch it, so that such a mount keeps its protections after the next takeover. Immutable.
+ *
+ * @param unrecorded the exchanges and appends without a reply record, of which any of these mounts may be the sender
  */
-public record AbsentMounts(List<Mount> mounts) {
+public record AbsentMounts(List<Mount> mounts, Set<Operation> unrecorded) {
     /** The value if no mount is absent, or if the previous leader has reported none. */
-    public static final AbsentMounts NONE = new AbsentMounts(List.of());
+    public static final AbsentMounts NONE = new AbsentMounts(List.of(), Set.of());
 
     /** Limits the overtaken files of all mounts together, and thereby the size of the message to a standby. */
     public static final int MAX_FILES = 512 * 1024;
@@ -38,8 +41,9 @@ public record AbsentMounts(List<Mount> mounts) {
         }
     }
 
-    /** Copies the list. */
+    /** Copies the collections. */
     public AbsentMounts {
         mounts = List.copyOf(mounts);
+        unrecorded = Set.copyOf(unrecorded);
     }
 }

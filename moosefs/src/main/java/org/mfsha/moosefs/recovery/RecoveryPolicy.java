@@ -101,7 +101,7 @@ public final class RecoveryPolicy {
         caches = new Caches(inherited, sessions, late, phase);
         appends = new Appends(
                 inherited, previous.withKnownReservations(), previous.restored(), sessions, locks, late, phase, now);
-        resends = new Resends(inherited.changes(), delivered, sessions, phase);
+        resends = new Resends(inherited.changes(), previous.absent().unrecorded(), delivered, sessions, phase);
         commands = new ChunkCommands(inherited, previous.chunks(), complete, locks, phase, now);
         handover = new Handover(inherited, resends.senders(), TIMEOUT, clients, sessions, late, phase, now);
         previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
@@ -566,7 +566,7 @@ public final class RecoveryPolicy {
                     appends.hasUnknownReservations(session, now),
                     files));
         }
-        return new AbsentMounts(mounts);
+        return mounts.isEmpty() ? AbsentMounts.NONE : new AbsentMounts(mounts, resends.unrecorded());
     }
 
     /**

@@ -2,6 +2,7 @@ package org.mfsha.moosefs.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mfsha.moosefs.recovery.ClientPackets.onName;
+import static org.mfsha.moosefs.recovery.ClientPackets.rename;
 import static org.mfsha.moosefs.recovery.ClientPackets.status;
 import static org.mfsha.moosefs.recovery.ClientPackets.write;
 import static org.mfsha.moosefs.recovery.RecoveryFixtures.FILE;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.mfsha.moosefs.recovery.Scenario.Mount;
 import org.mfsha.moosefs.recovery.protocol.Messages;
 import org.mfsha.moosefs.takeover.clients.Effect;
+import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
 import org.mfsha.moosefs.takeover.clients.Effect.Name;
 import org.mfsha.moosefs.takeover.clients.InheritedState;
 import org.mfsha.moosefs.takeover.clients.InheritedState.Roster;
@@ -26,7 +28,8 @@ import org.mfsha.moosefs.wire.Packet;
 final class AbsentMountsTest {
     private static final int UNLINK = 420;
     private static final Name NAME = new Name(1, "a");
-    private static final AbsentMounts REMOVER = new AbsentMounts(List.of(mount(Effect.removing(NAME), Set.of(5L))));
+    private static final AbsentMounts REMOVER =
+            new AbsentMounts(List.of(mount(Effect.removing(NAME), Set.of(5L))), Set.of());
 
     private static AbsentMounts.Mount mount(Effect effect, Set<Long> overtaken) {
         var change = new RecordedChange(1, effect, status(UNLINK, 1, 0), Repetition.RESENT);
@@ -34,7 +37,7 @@ final class AbsentMountsTest {
     }
 
     private static Scenario takeOver(Set<Long> disconnected) {
-        var changes = new UnansweredChanges(List.of(), Set.of(), Map.of(1L, 1L));
+        var changes = new UnansweredChanges(List.of(), Set.of(), Map.of(1L, 1L, 2L, 1L));
         var inherited = new InheritedState(List.of(), List.of(), Set.of(1L), (_, _) -> true, changes, Map.of());
         var scenario = new Scenario(inherited.withRoster(new Roster(Set.of(1L), disconnected)), true, Duration.ZERO);
         scenario.restartWithAbsent(REMOVER);
@@ -54,6 +57,16 @@ final class AbsentMountsTest {
         assertThat(scenario.policy.absentMounts(scenario.now))
                 .usingRecursiveComparison()
                 .isEqualTo(REMOVER);
+    }
+
+    @Test
+    void failsAnUnrecordedExchangeFromAnEarlierTakeoverOnlyForTheAbsentMount() {
+        Scenario scenario = takeOver(Set.of(1L));
+        scenario.restartWithAbsent(new AbsentMounts(REMOVER.mounts(), Set.of(new Exchange(NAME, new Name(1, "b")))));
+        scenario.restartWithAbsent(scenario.policy.absentMounts(scenario.now));
+
+        scenario.reconnect(2).assertForwarded(rename(1, "a", "b", 1));
+        assertAnswered(scenario, rename(1, "a", "b", 1), Messages.EIO);
     }
 
     @Test

@@ -17,6 +17,8 @@ import org.mfsha.moosefs.takeover.clients.InheritedState;
  * <p>After a crash, the master does not know the offsets that the previous one has reserved, and would give them to
  * another append. A reservation therefore waits until its file {@link #hasFinalLength}, which covers these offsets. It
  * need not wait if the master {@link #hasAllReservations}, and it stops waiting if it {@link #mustOvertake}.
+ *
+ * <p>The section "Timeouts" of docs/design/recovery.md lists the bounds of these waits. Most are in {@link Sessions}.
  */
 final class AppendDelay {
     /**

@@ -18,6 +18,7 @@ import org.mfsha.moosefs.takeover.clients.Effect;
 import org.mfsha.moosefs.takeover.clients.Effect.Append;
 import org.mfsha.moosefs.takeover.clients.Effect.Exchange;
 import org.mfsha.moosefs.takeover.clients.Effect.Name;
+import org.mfsha.moosefs.takeover.clients.Effect.Operation;
 import org.mfsha.moosefs.takeover.clients.RecordedChange;
 import org.mfsha.moosefs.takeover.clients.UnansweredChanges;
 import org.mfsha.moosefs.wire.Packet;
@@ -58,15 +59,21 @@ public final class Resends {
     /**
      * Creates the protection.
      *
+     * @param earlier the unrecorded operations from before earlier takeovers, which absent mounts may resend
      * @param repliesDelivered whether the previous master sent the replies to all changes before it stopped
      */
-    public Resends(UnansweredChanges changes, boolean repliesDelivered, Sessions sessions, Phase phase) {
+    public Resends(
+            UnansweredChanges changes,
+            Set<Operation> earlier,
+            boolean repliesDelivered,
+            Sessions sessions,
+            Phase phase) {
         this.sessions = sessions;
         this.repliesDelivered = repliesDelivered;
         this.phase = phase;
         this.requests = new NameRequests(changes.roots());
         this.recorded = new RecordedReplies(changes.recorded(), requests, sessions);
-        this.unrecorded = new UnrecordedOperations(changes.unrecorded(), sessions);
+        this.unrecorded = new UnrecordedOperations(changes.unrecorded(), earlier, sessions);
         this.operationSenders = changes.recorded().stream()
                 .filter(change -> change.effect().operation().isPresent())
                 .map(RecordedChange::session)
@@ -94,6 +101,11 @@ public final class Resends {
         return recorded.changesOf(session);
     }
 
+    /** Returns the exchanges and appends without a reply record that any absent mount may still resend. */
+    public Set<Operation> unrecorded() {
+        return unrecorded.all();
+    }
+
     /** Forgets the recorded changes of a session that has given up, or may have got replies without the proxy. */
     public void forget(long session) {
         recorded.forget(session);
@@ -104,7 +116,7 @@ public final class Resends {
         if (!repliesDelivered
                 || phase.sinceTakeover(now) >= PROMPT_RECONNECTION
                 || absentBefore.contains(client.session())) {
-            unrecorded.add(client);
+            unrecorded.add(client, absentBefore.contains(client.session()));
         } else {
             recorded.forget(client.session());
         }

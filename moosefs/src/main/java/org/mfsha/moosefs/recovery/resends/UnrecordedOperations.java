@@ -5,6 +5,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.mfsha.moosefs.recovery.clients.Client;
 import org.mfsha.moosefs.recovery.clients.Sessions;
 import org.mfsha.moosefs.takeover.clients.Effect;
@@ -20,6 +22,8 @@ import org.mfsha.moosefs.takeover.clients.Effect.Operation;
  * fs_univ_move, 4.59.2), so those that mfsmaster executes in one iteration get no records. The same applies to appends
  * from one source. Synchronous replication then holds their replies although the standby has their entries, and a
  * second execution would silently undo the exchange, or append the data twice.
+ *
+ * <p>A mount that has missed an earlier takeover may also resend the operations from before that one.
  *
  * <p>The sender is unknown, so a request counts as resent if all of the following are true:
  *
@@ -40,10 +44,30 @@ final class UnrecordedOperations {
      */
     private static final int MAX_EXCHANGES = 64;
 
-    /** A connection whose mount may have missed replies of the previous master. */
+    /** Bounds the operations of earlier takeovers, which would add up while a mount stays absent. */
+    private static final int MAX_EARLIER = 4_096;
+
+    /** The operations that a mount may resend, and the names that they exchange. */
+    private record Candidates(Set<Operation> operations, Set<Name> names) {
+        static Candidates of(Stream<Operation> all) {
+            Set<Operation> operations = all.collect(Collectors.toUnmodifiableSet());
+            return new Candidates(
+                    operations,
+                    operations.stream()
+                            .flatMap(operation -> Effect.of(operation).names().stream())
+                            .collect(Collectors.toUnmodifiableSet()));
+        }
+    }
+
+    /** A connection whose mount may have missed replies of a previous master. */
     private static final class Connection {
+        final Candidates candidates;
         final BitSet usedIds = new BitSet();
         final Set<Operation> failed = new HashSet<>();
+
+        Connection(Candidates candidates) {
+            this.candidates = candidates;
+        }
 
         boolean isFirstUse(int id) {
             if (id < 0 || id >= MAX_IDS) {
@@ -64,21 +88,32 @@ final class UnrecordedOperations {
         }
     }
 
-    private final Set<Operation> operations;
+    private final Candidates recent;
+    private final Candidates withEarlier;
     private final Sessions sessions;
-    private final Set<Name> exchanged = new HashSet<>();
     private final Map<Client, Connection> connections = new HashMap<>();
 
-    UnrecordedOperations(Set<Operation> operations, Sessions sessions) {
-        this.operations = operations;
+    /**
+     * @param operations those of the previous master
+     * @param earlier those that the previous leader had inherited itself
+     */
+    UnrecordedOperations(Set<Operation> operations, Set<Operation> earlier, Sessions sessions) {
+        this.recent = Candidates.of(operations.stream());
+        this.withEarlier = Candidates.of(
+                Stream.concat(operations.stream(), earlier.stream().limit(MAX_EARLIER)));
         this.sessions = sessions;
-        operations.forEach(operation -> exchanged.addAll(Effect.of(operation).names()));
     }
 
-    /** Adds a connection whose mount may have missed replies. */
-    void add(Client client) {
-        if (!operations.isEmpty()) {
-            connections.put(client, new Connection());
+    /** Returns the operations that a mount may resend if it is still absent. */
+    Set<Operation> all() {
+        return withEarlier.operations();
+    }
+
+    /** Adds a connection whose mount may have missed replies, possibly since an earlier takeover. */
+    void add(Client client, boolean wasAbsentBefore) {
+        Candidates candidates = wasAbsentBefore ? withEarlier : recent;
+        if (!candidates.operations().isEmpty()) {
+            connections.put(client, new Connection(candidates));
         }
     }
 
@@ -93,7 +128,8 @@ final class UnrecordedOperations {
                 && connection.isFirstUse(id)
                 && sessions.isResending(client.session(), now)
                 && effect.operation()
-                        .filter(operation -> operations.contains(operation) && connection.fails(operation))
+                        .filter(operation ->
+                                connection.candidates.operations().contains(operation) && connection.fails(operation))
                         .isPresent();
     }
 
@@ -102,8 +138,9 @@ final class UnrecordedOperations {
      * an exchange, so a new exchange then arrives too late to be mistaken for a resent one.
      */
     boolean delaysLookup(Client client, Name name, long now) {
-        return exchanged.contains(name)
-                && connections.containsKey(client)
+        Connection connection = connections.get(client);
+        return connection != null
+                && connection.candidates.names().contains(name)
                 && sessions.isResending(client.session(), now);
     }
 }

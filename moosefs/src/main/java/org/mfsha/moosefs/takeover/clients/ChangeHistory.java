@@ -60,6 +60,7 @@ public final class ChangeHistory implements Tracker {
     private final EntryRing changes = new EntryRing();
     private long lastSeconds;
     private long servedSeconds;
+    private long lastUnknownVersion;
 
     @Override
     public void accept(ParsedEntry entry) throws MetadataException {
@@ -75,10 +76,10 @@ public final class ChangeHistory implements Tracker {
         }
     }
 
-    /** Forgets all changes, because an unrecognized entry may have undone any of them. */
+    /** Ignores the records of all earlier changes, because an unrecognized entry may have undone any of them. */
     @Override
     public void acceptUnknown(ChangelogEntry entry) {
-        changes.clear();
+        lastUnknownVersion = entry.version();
     }
 
     private static Change changeOf(ParsedEntry entry) throws MetadataException {
@@ -125,16 +126,17 @@ public final class ChangeHistory implements Tracker {
      */
     public UnansweredChanges unanswered(SessionTracker sessions, Map<Long, ReplyRecord> records) {
         var attribution = new Attribution();
-        try {
-            for (ChangelogEntry entry : changes.newestFirst(at -> servedSeconds - at <= WINDOW_SECONDS)) {
-                attribution.addEarlier(
-                        changeOf(ParsedEntry.parse(entry)),
-                        Optional.ofNullable(records.get(entry.version()))
-                                .filter(record ->
-                                        record.checksum() == entry.text().hashCode()));
+        long unknownVersion = lastUnknownVersion;
+        for (ChangelogEntry entry : changes.newestFirst(at -> servedSeconds - at <= WINDOW_SECONDS)) {
+            Optional<ReplyRecord> record = entry.version() > unknownVersion
+                    ? Optional.ofNullable(records.get(entry.version()))
+                            .filter(found -> found.checksum() == entry.text().hashCode())
+                    : Optional.empty();
+            try {
+                attribution.addEarlier(changeOf(ParsedEntry.parse(entry)), record);
+            } catch (MetadataException _) { // An entry with an unexpected result counts as unrecognized.
+                unknownVersion = Math.max(unknownVersion, entry.version());
             }
-        } catch (MetadataException _) {
-            // An entry with an unexpected result may have undone any earlier change, so those are left out.
         }
         attribution.unanswered.removeIf(change -> sessions.isAbsent(change.session()));
         return new UnansweredChanges(attribution.unanswered, attribution.unrecorded, sessions.roots());

@@ -42,10 +42,6 @@ final class EntryRing {
         end += text.length;
     }
 
-    void clear() {
-        count = 0;
-    }
-
     /** Returns the entries from the newest on, without a gap, for as long as their times pass the test. */
     List<ChangelogEntry> newestFirst(LongPredicate isRecent) {
         List<ChangelogEntry> entries = new ArrayList<>();

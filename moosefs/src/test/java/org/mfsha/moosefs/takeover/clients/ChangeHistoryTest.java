@@ -64,6 +64,13 @@ final class ChangeHistoryTest {
     }
 
     @Test
+    void keepsAnExchangeThatAnUnknownEntryFollows() throws IOException {
+        log("MOVE(4,a,5,c,1):0", "OF_A_LATER_MOOSEFS(1)");
+
+        assertThat(changes().unrecorded()).containsOnly(new Exchange(new Name(4, "a"), new Name(5, "c")));
+    }
+
+    @Test
     void listsTheDirectoryThatEachSessionHasMounted() throws IOException {
         log("SESADD(#1,1):1", "SESADD(#1,9):2");
 
