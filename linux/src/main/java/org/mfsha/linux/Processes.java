@@ -78,11 +78,15 @@ public final class Processes {
     public static Optional<Exited> run(ProcessBuilder builder, Duration timeout)
             throws IOException, InterruptedException {
         Process process = start(builder);
-        if (!process.waitFor(timeout)) {
-            process.destroyForcibly();
-            return Optional.empty();
+        boolean exited = false;
+        try {
+            exited = process.waitFor(timeout);
+            return exited ? Optional.of(new Exited(process)) : Optional.empty();
+        } finally {
+            if (!exited) { // Also after an interrupt.
+                process.destroyForcibly();
+            }
         }
-        return Optional.of(new Exited(process));
     }
 
     /**

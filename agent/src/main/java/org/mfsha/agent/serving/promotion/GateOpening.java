@@ -151,7 +151,7 @@ public final class GateOpening {
 
     /**
      * Returns whether a failed mfsmaster has written changelog entries. It may have acknowledged them to clients, even
-     * if it died before it was seen listening.
+     * if it died before it was seen listening. Fails with an unchecked exception if the answer is unknown.
      */
     private boolean mayHaveServed(IOException failure) {
         try (var reader = ChangelogFollower.from(standby.replica().directory(), standby.nextVersion())) {
@@ -159,8 +159,8 @@ public final class GateOpening {
                 return false;
             }
         } catch (IOException unreadable) {
-            failure.addSuppressed(unreadable);
-            return false;
+            unreadable.addSuppressed(failure);
+            throw new UncheckedIOException("could not determine whether mfsmaster has written entries", unreadable);
         }
         LOG.log(
                 Level.WARNING,
