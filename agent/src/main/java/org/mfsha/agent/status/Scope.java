@@ -2,9 +2,9 @@ package org.mfsha.agent.status;
 
 /** Determines where a problem is listed. */
 public enum Scope {
-    /** Each node lists it if that node detects it. */
+    /** Only the node that detects it lists it. */
     LOCAL,
-    /** Only one node can detect it, and passes it to all others in its report. */
+    /** All nodes list it. The node that detects it passes it to the others in its report. */
     SHARED,
     /**
      * It does not prevent its subject from voting or taking over, but would slow down a takeover or harm clients
