@@ -14,12 +14,12 @@
 static const struct control no_control;
 static struct status no_status;
 static struct ring no_ring;
-static struct refusals no_refusals;
+static struct registrations no_registrations;
 
 const struct control *control = &no_control;
 struct status *status = &no_status;
 struct ring *ring = &no_ring;
-struct refusals *refusals = &no_refusals;
+struct registrations *registrations = &no_registrations;
 
 static int channel = -1;
 
@@ -112,7 +112,7 @@ void agent_disconnect(void) {
     control = &no_control;
     status = &no_status;
     ring = &no_ring;
-    refusals = &no_refusals;
+    registrations = &no_registrations;
 }
 
 /* Fills in the descriptors that the main loop must also wait for, and returns their number. */
@@ -136,7 +136,7 @@ static void map_pages(int control_fd, int status_fd) {
     control = control_page;
     status = &status_page->status;
     ring = &status_page->ring;
-    refusals = &status_page->refusals;
+    registrations = &status_page->registrations;
     STORE(status->end, no_status.end);
 }
 

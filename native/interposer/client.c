@@ -10,9 +10,9 @@
  */
 #include "interposer.h"
 
-/* CLTOMA_FUSE_REGISTER has a constant of 64 bytes, a code, for a reconnection the session, and then the version. */
+/* CLTOMA_FUSE_REGISTER has a constant of 64 bytes, a code, the session unless it is new, and then the version. */
 #define REGISTER_CODE_OFFSET (HEADER_BYTES + 64)
-enum { NEW_SESSION = 2, RECONNECT = 3, NEW_META_SESSION = 5 };
+enum { NEW_SESSION = 2, RECONNECT = 3, NEW_META_SESSION = 5, CLOSE_SESSION = 6 };
 
 /* The shortest reply that accepts a new session. It starts with version:32 session:32 metadata:64 flags:8. */
 #define NEW_SESSION_REPLY_BYTES 27
@@ -77,7 +77,7 @@ static void on_registration_reply(struct client *client, struct reply reply) {
     if (code == RECONNECT && reply.length > 0 && reply.payload[reply.length - 1] == STATUS_OK) {
         client->has_session = true;
     } else if (code == RECONNECT) {
-        uint64_t *slot = &refusals->slots[client->session % REFUSAL_SLOTS];
+        uint64_t *slot = &registrations->refusals[client->session % REFUSAL_SLOTS];
         STORE(*slot, (uint64_t) client->session << 32 | (uint32_t) (*slot + 1));
     } else if ((code == NEW_SESSION || code == NEW_META_SESSION) && reply.length >= NEW_SESSION_REPLY_BYTES) {
         client->session = (uint32_t) decode(reply.payload + 4, 4);
@@ -117,9 +117,19 @@ static bool reserves_append(const struct client *client, uint32_t type, uint64_t
         && (client->input[TRUNCATE_FLAGS_OFFSET] & TRUNCATE_FLAG_RESERVE) != 0;
 }
 
+/* Returns whether a registration is the last request of a mount, which closes its own session. */
+static bool closes_session(const struct client *client, uint64_t length) {
+    const uint8_t *fields = client->input + REGISTER_CODE_OFFSET;
+    return client->phase == REGISTERED && length >= REGISTER_CODE_OFFSET + 5 && fields[0] == CLOSE_SESSION
+        && decode(fields + 1, 4) == client->session;
+}
+
 /* Handles a request whose last byte has arrived. The length includes the header. */
 static void on_request(struct client *client, uint32_t type, uint64_t length) {
     if (type == CLTOMA_FUSE_REGISTER) {
+        if (closes_session(client, length)) {
+            records_expect_unmount(client->session);
+        }
         on_registration(client, length);
     } else if (type == CLTOMA_PATH_LOOKUP) {
         client->lacks_kernel = true;

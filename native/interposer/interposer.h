@@ -261,7 +261,7 @@ struct clearance {
 extern const struct control *control;
 extern struct status *status;
 extern struct ring *ring;
-extern struct refusals *refusals;
+extern struct registrations *registrations;
 
 /* The number of descriptors that agent_list_descriptors may add. */
 #define AGENT_DESCRIPTORS (1 + MAX_STANDBYS)
@@ -306,6 +306,7 @@ bool records_is_change(uint32_t type);
 void records_add_entry(const struct entry *entry);
 int64_t records_add_reply(uint32_t session, const struct request *request, struct reply reply);
 void records_add_receipt(uint32_t session, int64_t version);
+void records_expect_unmount(uint32_t session);
 void records_scan_input(struct metalogger *metalogger, const uint8_t *bytes, size_t length);
 void records_list_unsent(struct metalogger *metalogger, struct iovec parts[2]);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Records the reply to each successful change of a name, together with its session and its changelog entry. The next
- * leader can then answer a resent request with its original reply; see docs/design/recovery.md.
+ * leader can then answer a resent request with its original reply; see docs/design/recovery.md. The entry that
+ * disconnects a session gets a record if the client has unmounted, so that the next leader does not wait for it.
  *
  * The records go into a ring in the memory that is shared with the agent. connection.c sends them to the standbys from
  * there. A missing record is safe, and a wrong one is not.
@@ -10,6 +11,8 @@
 
 /* A reply gets no record if mfsmaster has written more entries since it read the request. */
 #define RECENT_ENTRIES 4096
+
+#define NO_REPLY ((struct reply) {0, (const uint8_t *) "", 0})
 
 /* How a request or its reply names the inode by which its entry is recognized. */
 enum link_to_entry {
@@ -45,6 +48,10 @@ static struct recent_entry {
 /* The version of mfsmaster's first entry. */
 static int64_t first_version;
 
+/* The sessions that their clients have closed, and whose disconnection is not logged yet. An unused element is 0. */
+static uint32_t unmounts[64];
+static size_t unmount_count;
+
 static const struct change *change_of(uint32_t type) {
     for (size_t i = 0; i < LENGTH_OF(CHANGES); i++) {
         if (CHANGES[i].type == type) {
@@ -71,11 +78,42 @@ static uint32_t checksum_of(const struct entry *entry) {
     return checksum;
 }
 
+static void add_record(uint32_t session, int64_t version, uint32_t checksum, struct reply reply) {
+    struct reply_record *record = &ring->records[ring->count % RING_RECORDS];
+    *record = (struct reply_record) {.type = htobe32(REPLY_RECORD),
+        .length = htobe32(sizeof *record - HEADER_BYTES),
+        .version = htobe64((uint64_t) version),
+        .session = htobe32(session),
+        .checksum = htobe32(checksum),
+        .reply_type = htobe16((uint16_t) reply.type),
+        .reply_length = htobe16((uint16_t) reply.length)};
+    memcpy(record->reply, reply.payload, reply.length);
+    STORE(ring->count, ring->count + 1);
+    __atomic_thread_fence(__ATOMIC_RELEASE); /* The agent must see this count before any byte of the next record. */
+}
+
+/* Notes that a client has closed its session. mfsmaster does not log that (sessions.c, sessions_close_session). */
+void records_expect_unmount(uint32_t session) {
+    unmounts[unmount_count++ % LENGTH_OF(unmounts)] = session;
+}
+
+static void record_if_unmounted(const struct entry *disconnection) {
+    for (size_t i = 0; i < LENGTH_OF(unmounts); i++) {
+        if (unmounts[i] != 0 && unmounts[i] == disconnection->fields[0]) {
+            add_record(unmounts[i], disconnection->version, checksum_of(disconnection), NO_REPLY);
+            unmounts[i] = 0;
+        }
+    }
+}
+
 /* Handles mfsmaster's next entry. */
 void records_add_entry(const struct entry *entry) {
     struct recent_entry *recent = &recent_entries[entry->version % RECENT_ENTRIES];
     *recent = (struct recent_entry) {.version = entry->version};
     first_version = first_version == 0 ? entry->version : first_version;
+    if (strcmp(entry->operation, "SESDISCONNECTED") == 0) {
+        record_if_unmounted(entry);
+    }
     for (const struct change *change = CHANGES; change < CHANGES + LENGTH_OF(CHANGES); change++) {
         if (strcmp(change->operation, entry->operation) == 0) {
             recent->operation = change->operation;
@@ -110,20 +148,6 @@ static uint64_t linked_inode(const struct change *change, const struct request *
     return reply.length >= 4 + distance ? decode(reply.payload + reply.length - distance, 4) : NO_NUMBER;
 }
 
-static void add_record(uint32_t session, int64_t version, uint32_t checksum, struct reply reply) {
-    struct reply_record *record = &ring->records[ring->count % RING_RECORDS];
-    *record = (struct reply_record) {.type = htobe32(REPLY_RECORD),
-        .length = htobe32(sizeof *record - HEADER_BYTES),
-        .version = htobe64((uint64_t) version),
-        .session = htobe32(session),
-        .checksum = htobe32(checksum),
-        .reply_type = htobe16((uint16_t) reply.type),
-        .reply_length = htobe16((uint16_t) reply.length)};
-    memcpy(record->reply, reply.payload, reply.length);
-    STORE(ring->count, ring->count + 1);
-    __atomic_thread_fence(__ATOMIC_RELEASE); /* The agent must see this count before any byte of the next record. */
-}
-
 /* Records the reply if the request is a successful change. Returns the version of its entry, or 0 without a record. */
 int64_t records_add_reply(uint32_t session, const struct request *request, struct reply reply) {
     const struct change *change = change_of(request->type);
@@ -142,7 +166,7 @@ int64_t records_add_reply(uint32_t session, const struct request *request, struc
 
 /* Records that a session will not resend the request that has caused an entry. */
 void records_add_receipt(uint32_t session, int64_t version) {
-    add_record(session, version, 0, (struct reply) {0, (const uint8_t *) "", 0});
+    add_record(session, version, 0, NO_REPLY);
 }
 
 /*

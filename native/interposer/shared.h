@@ -15,7 +15,7 @@
  * The environment variable with the path of the agent's socket. Change its number with any layout in this file, so that
  * the library of another release stays inactive. Interposer.java has the name too.
  */
-#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_7"
+#define CHANNEL_VARIABLE "MFSHA_INTERPOSER_8"
 
 #define MAX_STANDBYS 16 /* also in ReplyControl.java */
 
@@ -103,18 +103,23 @@ struct ring {
 
 #define REFUSAL_SLOTS 16384
 
-/*
- * Counts the reconnections that mfsmaster has refused, for the operator. A session uses the slot at the remainder of
- * its ID, which has that ID in the upper half and a counter in the lower one. Written by the interposer.
- */
-struct refusals {
-    uint64_t slots[REFUSAL_SLOTS];
+/* A session ID has 31 bits, so its quotient by this number fits beside the 48 bits of a peer. */
+#define PEER_SLOTS 32768
+#define PEER_BITS 48
+
+/* Describes the registrations of each session, in the slots at the remainder of its ID. Written by the interposer. */
+struct registrations {
+    /* The session ID in the upper half, and in the lower one a counter of the reconnections that mfsmaster refused. */
+    uint64_t refusals[REFUSAL_SLOTS];
+
+    /* The session ID divided by PEER_SLOTS, then the address and the port of its last accepted registration. */
+    uint64_t peers[PEER_SLOTS];
 };
 
 struct status_page {
     struct status status;
     struct ring ring;
-    struct refusals refusals;
+    struct registrations registrations;
 };
 
 /* The kinds of messages from the agent, by the descriptors that they carry. Any other message only wakes mfsmaster. */

@@ -238,11 +238,20 @@ int control_has_lost_reports(const struct link *link) {
     return LOAD(link->status->lost_reports) != 0;
 }
 
+static const struct registrations *registrations_of(const struct link *link) {
+    return &((const struct status_page *) link->status)->registrations;
+}
+
 /* Returns a counter that grows with each refused reconnection of a session, or 0 if none is known. */
 int64_t control_refusals(const struct link *link, int64_t session) {
-    const struct refusals *source = &((const struct status_page *) link->status)->refusals;
-    const uint64_t slot = LOAD(source->slots[(uint64_t) session % REFUSAL_SLOTS]);
+    const uint64_t slot = LOAD(registrations_of(link)->refusals[(uint64_t) session % REFUSAL_SLOTS]);
     return slot >> 32 == (uint64_t) session ? (uint32_t) slot : 0;
+}
+
+/* Returns address:32 port:16 of the connection on which a session has last registered, or 0 if that is not known. */
+int64_t control_peer_of(const struct link *link, int64_t session) {
+    const uint64_t slot = LOAD(registrations_of(link)->peers[(uint64_t) session % PEER_SLOTS]);
+    return slot >> PEER_BITS == (uint64_t) session / PEER_SLOTS ? (int64_t) (slot % (UINT64_C(1) << PEER_BITS)) : 0;
 }
 
 int64_t control_records_size(void) {

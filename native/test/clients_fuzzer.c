@@ -15,7 +15,7 @@
 const struct control *control = &(const struct control) {.early_opens = 1};
 struct status *status = &(struct status) {0};
 struct ring *ring = &(struct ring) {0};
-struct refusals *refusals = &(struct refusals) {0};
+struct registrations *registrations = &(struct registrations) {0};
 
 /* The bytes of a REQUEST or a REPLY are type:16 and the payload. Those of an ENTRY lack the version and the newline. */
 enum step { REQUEST, REPLY, ENTRY, RAW_INPUT, RAW_OUTPUT, RAW_LINE, STEP_KINDS };

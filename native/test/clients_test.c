@@ -319,6 +319,18 @@ static void only_refused_reconnections_are_counted_for_their_session(void) {
     CHECK(control_refusals(&agent, 7) == 2 && control_refusals(&agent, 7 + REFUSAL_SLOTS) == 0);
 }
 
+static void session_has_the_peer_of_its_last_accepted_registration(void) {
+    struct peer *other = accept_peer(CLIENT);
+    struct sockaddr_in name;
+    CHECK(getsockname(other->remote, (struct sockaddr *) &name, &(socklen_t) {sizeof name}) == 0);
+    const int64_t first = control_peer_of(&agent, SESSION);
+    register_peer(other, RECONNECTION, "1:1");
+    CHECK(first != 0 && control_peer_of(&agent, SESSION) == first);
+    register_peer(other, RECONNECTION, "0:1");
+    CHECK(control_peer_of(&agent, SESSION) == ((int64_t) ntohl(name.sin_addr.s_addr) << 16 | ntohs(name.sin_port)));
+    CHECK(control_peer_of(&agent, SESSION + 1) == 0 && control_peer_of(&agent, SESSION + PEER_SLOTS) == 0);
+}
+
 static void registration_with_a_password_is_followed(void) {
     reconnect();
     register_peer(register_peer(mount, "0:60 1:1", "0:28"), "0:60 2:1 " CLIENT_VERSION " 0:24", "9 0:49");
@@ -402,6 +414,17 @@ static void next_reply_to_the_same_thread_causes_one_receipt(void) {
     CHECK(!offer(mount, GETATTR.type + 1, 2, GETATTR.reply) && take_records() == 1);
     CHECK(!passes((struct exchange) {CLTOMA_FUSE_STATFS, "", "0:36"}) && passes(GETATTR));
     CHECK(take_records() == 1 && is_record(taken, SESSION, next_version - 1) && taken->reply_length == 0);
+}
+
+static void disconnection_gets_a_record_only_if_the_client_has_closed_its_own_session(void) {
+    request(second_mount(), CLTOMA_FUSE_REGISTER, 0, "0:60 6:1 7 0:8");
+    append("1|SESDISCONNECTED(7)");
+    append("1|SESDISCONNECTED(8)");
+    CHECK(take_records() == 0);
+    request(mount, CLTOMA_FUSE_REGISTER, 0, "0:60 6:1 7 0:8");
+    append("1|SESDISCONNECTED(7)");
+    append("1|SESDISCONNECTED(7)");
+    CHECK(take_records() == 1 && is_record(taken, SESSION, next_version - 2) && taken->checksum != 0);
 }
 
 static void failure_and_long_reply_get_no_record(void) {
@@ -613,6 +636,7 @@ int main(void) {
     RUN(repeated_read_of_a_chunk_is_tolerated);
     RUN(client_cannot_claim_a_session_that_mfsmaster_has_not_granted);
     RUN(only_refused_reconnections_are_counted_for_their_session);
+    RUN(session_has_the_peer_of_its_last_accepted_registration);
     RUN(registration_with_a_password_is_followed);
     RUN(only_requests_beyond_the_table_of_threads_wait_for_all_entries);
     RUN(open_is_early_only_near_a_released_open_of_its_session);
@@ -621,6 +645,7 @@ int main(void) {
     RUN(checkpoint_resets_the_ranges_and_their_time);
     RUN(record_has_the_session_the_entry_and_the_reply);
     RUN(next_reply_to_the_same_thread_causes_one_receipt);
+    RUN(disconnection_gets_a_record_only_if_the_client_has_closed_its_own_session);
     RUN(failure_and_long_reply_get_no_record);
     RUN(library_client_gets_no_record);
     RUN(reply_gets_no_record_if_its_entry_is_in_doubt);

@@ -56,7 +56,7 @@ SUITES = [
             "packaging/build rpm tar || [ $? = 3 ]",
         ),
     ),
-    Suite("short-pause", "applications notice a takeover only as a short pause"),
+    Suite("short-pause", "applications notice a takeover only as a short pause", ("scripts/setup --qemu",)),
     Suite(
         "no-lost-change", "the new leader has every confirmed change of the metadata, or reports the loss",
         ("scripts/check-host --disks",),

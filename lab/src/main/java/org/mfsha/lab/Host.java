@@ -59,6 +59,16 @@ public record Host(String lab, HostKind kind, String name, String address, Path 
         return LabNames.runDirectory(lab).resolve(name).resolve("mfsha.sock");
     }
 
+    /** Returns the file with the ID of this host's current boot. It exists only while the host is on. */
+    public Path bootIdFile() {
+        return directory.resolve("boot-id");
+    }
+
+    /** Returns the ID of this host's current boot; empty while it is off. */
+    public Optional<String> bootId() throws IOException {
+        return Files.exists(bootIdFile()) ? Optional.of(Files.readString(bootIdFile())) : Optional.empty();
+    }
+
     /** Returns whether this kind of host runs an agent. */
     public boolean hasAgent() {
         return kind == HostKind.CANDIDATE || kind == HostKind.WITNESS;

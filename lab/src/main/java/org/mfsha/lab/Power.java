@@ -2,7 +2,6 @@ package org.mfsha.lab;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +55,7 @@ final class Power {
             host.namespace().killAll();
             HostFaults.forgetDeletions(host);
             network.resetRuntimeState(host);
-            Files.deleteIfExists(bootId(host));
+            Files.deleteIfExists(host.bootIdFile());
         }
         for (HostDisk disk : disks) {
             disk.remount();
@@ -87,7 +86,7 @@ final class Power {
 
     /** Prepares a host for its daemons, unless that has been done since it was last powered off. */
     void boot(Host host) throws IOException, InterruptedException {
-        if (Files.exists(bootId(host))) {
+        if (Files.exists(host.bootIdFile())) {
             return;
         }
         sync(host); // Only the lab can have written to the disk while the host was off.
@@ -95,7 +94,7 @@ final class Power {
             PrivateNodeNetwork.link(host).heal();
         }
         HostProfile.boot(spec, host);
-        Files.writeString(bootId(host), UUID.randomUUID() + "\n");
+        Files.writeString(host.bootIdFile(), UUID.randomUUID() + "\n");
     }
 
     /**
@@ -104,12 +103,8 @@ final class Power {
      */
     static List<String> withBootId(Host host, String... command) {
         List<String> wrapped = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));
-        wrapped.addAll(List.of("sh", "-c", BIND_BOOT_ID, bootId(host).toString()));
+        wrapped.addAll(List.of("sh", "-c", BIND_BOOT_ID, host.bootIdFile().toString()));
         wrapped.addAll(List.of(command));
         return wrapped;
-    }
-
-    private static Path bootId(Host host) {
-        return host.directory().resolve("boot-id");
     }
 }

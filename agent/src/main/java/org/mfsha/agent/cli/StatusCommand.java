@@ -39,6 +39,8 @@ import picocli.CommandLine.Option;
         })
 final class StatusCommand extends AgentCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(50);
 
     @Option(names = "--json", description = "print the output as JSON")
     private boolean json;
@@ -48,7 +50,8 @@ final class StatusCommand extends AgentCommand {
             description = "refresh the status every second until interrupted with Ctrl-C")
     private boolean watch;
 
-    @Option(names = "--wait", description = "first wait for up to a day until a master serves")
+    @Option(names = "--wait", description = "first wait for up to a day until a master serves, and then until it has released the locks"
+                    + " that this host held before its last reboot")
     private boolean wait;
 
     @Override
@@ -62,6 +65,9 @@ final class StatusCommand extends AgentCommand {
         var polling = new Polling(spec.commandLine().getErr(), Duration.ofDays(1));
         while (wait && !hasMaster()) {
             polling.pause("waiting for a leader");
+        }
+        if (wait) {
+            awaitFormerMounts();
         }
         Status status = status();
         if (json) {
@@ -85,6 +91,20 @@ final class StatusCommand extends AgentCommand {
                             .anyMatch(address -> MasterProbe.acceptsConnections(new InetSocketAddress(address, port)));
         } catch (CommandException _) {
             return false; // The agent may be starting.
+        }
+    }
+
+    /** Services start after this, and would fail on their own old locks. The wait has a limit, so that others start. */
+    private void awaitFormerMounts() throws CommandException, InterruptedException {
+        long deadline = System.nanoTime() + RELEASE_TIMEOUT.toNanos();
+        while (!agent.request(Api.FORMER_MOUNTS, Api.EMPTY, TIMEOUT).mounts().isEmpty()) {
+            if (System.nanoTime() - deadline >= 0) {
+                spec.commandLine()
+                        .getErr()
+                        .println("the locks that this host held before its reboot have not been released yet");
+                return;
+            }
+            Thread.sleep(RELEASE_POLL_INTERVAL);
         }
     }
 

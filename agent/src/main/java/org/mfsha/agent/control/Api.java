@@ -6,6 +6,7 @@ import static org.mfsha.agent.control.OperationType.ofText;
 
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.status.Eviction;
 import org.mfsha.agent.status.FailoverPreview;
 import org.mfsha.agent.status.LostChangeList;
 import org.mfsha.agent.status.NewClusterPreview;
@@ -57,6 +58,7 @@ public final class Api {
             ofRecord("rollback", Rollback.class, RollbackState.class);
     public static final OperationType<Empty, RollbackState> ROLLBACK_STATE =
             ofRecord("rollback-state", Empty.class, RollbackState.class);
+    public static final OperationType<Empty, Mounts> FORMER_MOUNTS = ofRecord("former-mounts", Empty.class, Mounts.class);
 
     // Requested by native/hook-client, which sends no arguments and accepts only text as a result.
 
@@ -81,6 +83,12 @@ public final class Api {
             ofRecord("verify", Verify.class, VerificationRun.class);
     public static final OperationType<ReadSettings, MasterSettings> SETTINGS =
             ofRecord("settings", ReadSettings.class, MasterSettings.class);
+    public static final OperationType<Evict, Eviction> EVICT = ofRecord("evict", Evict.class, Eviction.class);
+    public static final OperationType<IdentifyMounts, IdentifiedMounts> IDENTIFY_MOUNTS =
+            ofRecord("identify-mounts", IdentifyMounts.class, IdentifiedMounts.class);
+
+    /** Removes the sessions of mounts whose host has rebooted. The result has those that are still connected. */
+    public static final OperationType<Mounts, Mounts> REMOVE_MOUNTS = ofRecord("remove-mounts", Mounts.class, Mounts.class);
 
     private Api() {}
 
@@ -270,6 +278,35 @@ public final class Api {
      * @param run the {@link VerificationRun#run} to poll; empty to start a verification
      */
     public record Verify(Optional<String> node, Optional<Long> run) {}
+
+    /**
+     * Requests that the sessions of a host be removed.
+     *
+     * @param host the name of a node, or else any name for messages
+     * @param addresses the host's literal IP addresses; empty for a node
+     * @param sessions if not empty, only these sessions are removed, and the host may be running
+     * @param dryRun whether only to report what would happen
+     */
+    public record Evict(String host, List<String> addresses, List<Long> sessions, boolean dryRun) {}
+
+    /**
+     * Identifies a mount. The session's ID alone is not enough, because a rollback or a new file system can reuse it.
+     *
+     * @param address the dotted IPv4 address with which mfsmaster lists the session
+     */
+    public record Mount(long metadataId, long session, String address, String mountPoint) {}
+
+    /** A list of mounts. */
+    public record Mounts(List<Mount> mounts) {}
+
+    /** A TCP connection from a mount to a master, with their dotted IPv4 addresses. */
+    public record MountConnection(String address, int port, String master) {}
+
+    /** Requests the mounts that use the given connections, and asks which of the known mounts still have a session. */
+    public record IdentifyMounts(List<MountConnection> connections, List<Mount> known) {}
+
+    /** The two answers to {@link IdentifyMounts}. */
+    public record IdentifiedMounts(List<Mount> connected, List<Mount> known) {}
 
     /** Requests the MooseFS settings of a candidate. */
     public record ReadSettings(String node) {}

@@ -55,6 +55,10 @@ public final class Requests {
     public static final RequestType<Empty, Empty> PROBE_CLIENT_PATH =
             new RequestType<>("probe-client-path", Empty.class, Empty.class);
 
+    /** Makes a node test whether another host responds, before that host is evicted. */
+    public static final RequestType<ProbedHost, HostResponse> PROBE_HOST =
+            new RequestType<>("probe-host", ProbedHost.class, HostResponse.class);
+
     /** Fetches the configuration that is in effect on a candidate. */
     public static final RequestType<Empty, Configuration> FETCH_CONFIG =
             new RequestType<>("fetch-config", Empty.class, Configuration.class);
@@ -83,6 +87,7 @@ public final class Requests {
             ABSENT_MOUNTS,
             FETCH_CHARTS,
             PROBE_CLIENT_PATH,
+            PROBE_HOST,
             FETCH_CONFIG,
             VALIDATE_CONFIG,
             INSTALL_CONFIG,
@@ -143,6 +148,12 @@ public final class Requests {
      * @param isFinal whether this leader will never have an absent mount again
      */
     public record Absences(Optional<AbsentMounts> mounts, boolean isFinal) {}
+
+    /** The literal IP addresses of a host, and the TCP ports at which it may respond. */
+    public record ProbedHost(List<String> addresses, List<Integer> ports) {}
+
+    /** Describes the first response of a host for the operator; empty if it was silent. */
+    public record HostResponse(Optional<String> description) {}
 
     /** The values of the cluster-wide keys of {@code mfsha.cfg}, by key. */
     public record Settings(Map<String, String> values) {}

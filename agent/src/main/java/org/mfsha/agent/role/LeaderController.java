@@ -15,6 +15,7 @@ import org.mfsha.agent.replication.state.ReplicaLifecycle;
 import org.mfsha.agent.replication.state.ReplicaThread;
 import org.mfsha.agent.serving.ActiveMaster;
 import org.mfsha.agent.serving.ReservationTransfer;
+import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.serving.vip.Announcements;
 import org.mfsha.agent.workers.Failures;
 import org.mfsha.core.NodeId;
@@ -69,6 +70,11 @@ public final class LeaderController {
     /** Returns the executor of the actions that concern only the lease or the process. */
     public MasterLease lease() {
         return lease;
+    }
+
+    /** Returns the sessions of this node's mfsmaster; empty unless it is serving. */
+    public Optional<MasterSessions> sessions() {
+        return lifecycle.state().ifServing().map(ActiveMaster::sessions);
     }
 
     /** Returns the component that passes the append reservations to this node's successor. */

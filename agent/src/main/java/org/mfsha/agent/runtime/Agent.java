@@ -12,6 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.mfsha.agent.admin.http.WebServer;
+import org.mfsha.agent.admin.mounts.LocalMounts;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.admin.requirements.StartMonitor;
@@ -100,6 +101,7 @@ public final class Agent implements AutoCloseable {
     private final HeartbeatSender heartbeats;
     private final StatusCollector status;
     private final AgentOperations operations;
+    private final LocalMounts localMounts;
     private final WebServer web;
     private Optional<ControlServer> control = Optional.empty();
     private final ScheduledExecutorService timer = Workers.scheduler("timer");
@@ -206,6 +208,7 @@ public final class Agent implements AutoCloseable {
         this.status = new StatusCollector(cluster.state(), cluster.problems(), node, pauses);
         this.operations = new AgentOperations(config, cluster, node, status, readiness.settings());
         operations.addRouted(pauses, peerFilter, dispatcher.nonMembers(), dispatcher.voters(), incarnations);
+        this.localMounts = operations.addMountOperations(connections);
         this.web = new WebServer(
                 members.config(),
                 new MetricsCollector(status, view, peers, cluster.history(), network, node, disk)::collect);
@@ -291,6 +294,7 @@ public final class Agent implements AutoCloseable {
                 Workers.Priority.INHERITED,
                 () -> new LostHostReset(config.master().ports().chunkservers())
                         .run(cluster.members(), cluster.peers(), cluster.chunkservers(), failed, connections));
+        Workers.startOptional("local-mounts", Workers.Priority.NORMAL, () -> localMounts.run(failed));
         readiness.share();
         Workers.repeat(timer, HEARTBEAT_MILLIS, heartbeats::send);
         HeapTrimmer trimmer = HeapTrimmer.ofThisProcess();

@@ -1,10 +1,13 @@
 package org.mfsha.agent.runtime;
 
+import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.admin.mounts.LocalMounts;
+import org.mfsha.agent.admin.mounts.MountOperations;
 import org.mfsha.agent.admin.operations.CrashMasterOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.FailoverOperation;
@@ -25,6 +28,7 @@ import org.mfsha.agent.admin.operations.VerifyOperation;
 import org.mfsha.agent.admin.readiness.SettingsSync;
 import org.mfsha.agent.backup.verify.VerificationLog;
 import org.mfsha.agent.cluster.CoreClient;
+import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PauseTracker;
 import org.mfsha.agent.cluster.PeerFilter;
@@ -139,6 +143,14 @@ final class AgentOperations {
                         status::risks, () -> permits.isRestartPending(BootClock.nanos()), node::crashMaster));
         router.add(Api.VERIFY, new VerifyOperation(members::cluster, node.verifyService(), node::notReadyReason));
         router.add(Api.SETTINGS, settings);
+    }
+
+    /** Adds the operations that release the locks of ended mounts, and returns the task for those of this host. */
+    LocalMounts addMountOperations(KnownConnections connections) throws IOException {
+        LocalMounts mounts = new MountOperations(cluster.state(), cluster.network(), router, node::sessions)
+                .newLocalMounts(connections);
+        table.add(Api.FORMER_MOUNTS, (_, _) -> mounts.former());
+        return mounts;
     }
 
     /** Returns the operations of the control socket. */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.mfsha.agent.admin.hooks.HookService;
 import org.mfsha.agent.admin.hooks.HookVariable;
+import org.mfsha.agent.admin.mounts.HostProbe;
 import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.operations.Maintenance;
@@ -45,6 +46,7 @@ import org.mfsha.agent.requests.Requests.ControlLine;
 import org.mfsha.agent.role.ChartsSync;
 import org.mfsha.agent.role.ReplicaController;
 import org.mfsha.agent.role.ReplicaReport;
+import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.serving.vip.VirtualIp;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.status.ArchiveStatus;
@@ -207,6 +209,7 @@ final class Candidate implements LocalNode {
         var handlers = new RequestHandlers()
                 .addStreaming(Requests.OPERATION, operations)
                 .add(Requests.TEST_DISK, _ -> cluster.stepDown().testDisk())
+                .add(Requests.PROBE_HOST, HostProbe::probe)
                 .addStreaming(Requests.PROBE_CLIENT_PATH, (_, replies) -> pathResponder.respondToProbe(replies))
                 .addStreaming(Requests.FETCH_CHARTS, charts::send);
         replica.addHandlers(handlers);
@@ -379,6 +382,11 @@ final class Candidate implements LocalNode {
     @Override
     public boolean crashMaster() {
         return replica.leader().lease().crashMaster();
+    }
+
+    @Override
+    public Optional<MasterSessions> sessions() {
+        return replica.leader().sessions();
     }
 
     private boolean isLastLeader() {

@@ -17,6 +17,7 @@ import org.mfsha.agent.control.OperationTable;
 import org.mfsha.agent.requests.RequestHandlers.StreamingHandler;
 import org.mfsha.agent.requests.Requests.ControlLine;
 import org.mfsha.agent.role.ReplicaReport;
+import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.status.ArchiveStatus;
 import org.mfsha.agent.status.NodeReport.Serving;
 import org.mfsha.agent.storage.Dissolution;
@@ -129,6 +130,11 @@ sealed interface LocalNode extends Closeable, FailoverOperation.Replica permits 
     /** Makes the serving mfsmaster crash, to test the failover. Returns false if none is serving on this node. */
     default boolean crashMaster() {
         return false;
+    }
+
+    /** Returns the sessions of this node's mfsmaster; empty unless it is serving. */
+    default Optional<MasterSessions> sessions() {
+        return Optional.empty();
     }
 
     default Optional<HookService> hooks() {

@@ -2,6 +2,7 @@ package org.mfsha.agent.runtime;
 
 import java.util.List;
 import java.util.Optional;
+import org.mfsha.agent.admin.mounts.HostProbe;
 import org.mfsha.agent.admin.operations.AdoptOperation;
 import org.mfsha.agent.admin.operations.FailoverManagerOperations;
 import org.mfsha.agent.admin.readiness.ReadinessMonitor;
@@ -45,7 +46,7 @@ final class Witness implements LocalNode {
 
     @Override
     public void start(StreamingHandler<ControlLine, ControlLine> operations) {
-        var handlers = new RequestHandlers().add(Requests.TEST_DISK, _ -> stepDown.testDisk());
+        var handlers = new RequestHandlers().add(Requests.TEST_DISK, _ -> stepDown.testDisk()).add(Requests.PROBE_HOST, HostProbe::probe);
         readiness.settings().addHandler(handlers);
         requestServers = network.serve(handlers.refuseOthers("this node is a witness, which only votes"));
     }

@@ -34,6 +34,7 @@ import org.mfsha.agent.serving.connections.ConnectionMonitor;
 import org.mfsha.agent.serving.connections.HostNames;
 import org.mfsha.agent.serving.connections.IsolationWatch;
 import org.mfsha.agent.serving.connections.LateAnnouncements;
+import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.serving.connections.MountMonitor;
 import org.mfsha.agent.serving.health.HangDetector;
 import org.mfsha.agent.serving.health.HealthCheck;
@@ -433,6 +434,11 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
     /** Returns the progress or the result of the recovery after this node's takeover. */
     public RecoveryStatus recovery() {
         return recovery.status(mounts::nameOf);
+    }
+
+    /** Returns the access to mfsmaster's sessions. */
+    public MasterSessions sessions() {
+        return new MasterSessions(context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts);
     }
 
     /** Returns the latest description of the file system. Does not block. */

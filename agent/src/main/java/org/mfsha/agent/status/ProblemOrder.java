@@ -93,7 +93,7 @@ public final class ProblemOrder {
                         REPORT_MISSING); // A blocked TCP port also keeps the acknowledgements from the leader.
             case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
             case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);
-            case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED -> Set.of(NODE_UNREACHABLE);
+            case FAILURE_DURING_PAUSE, CHUNKSERVERS_DISCONNECTED, ABSENT_MOUNT_HOLDS_LOCKS -> Set.of(NODE_UNREACHABLE);
             case START_BLOCKED -> Set.of(DISK_FAILED, DISK_SPACE_LOW);
             case MASTER_HUNG -> Set.of(DISK_FAILED);
             case VIRTUAL_IP_UNREACHABLE -> Set.of(ADDRESS_MISSING, LEADER_ISOLATED);

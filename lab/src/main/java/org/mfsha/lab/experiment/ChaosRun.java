@@ -120,6 +120,8 @@ final class ChaosRun implements AutoCloseable {
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
         try (var descriptors = new OpenDescriptors(lab.mount("client1"), lab.mount("client2"), "open-" + number)) {
             descriptors.start(1, DESCRIPTOR_INTERVAL);
+            Optional<LockedService> locked =
+                    LockedService.start(topology, round.faults().getFirst().kind().role, number);
             Optional<Departure> departure = round.faults().getFirst().kind().departure();
             Optional<MovingService> service = departure.isPresent()
                     ? Optional.of(new MovingService(topology, departure.get(), number))
@@ -134,7 +136,16 @@ final class ChaosRun implements AutoCloseable {
                 description.add(describe(faults, current));
                 killed.addAll(killedHosts(faults, current));
                 // Only the first fault leaves outdated copies. A second write could hide the loss of the first.
-                Runnable whileActive = round.inTurn() && injected.isEmpty() ? observer::overwriteIdleImages : () -> {};
+                boolean overwrites = round.inTurn() && injected.isEmpty();
+                Fault.FaultAction whileActive = _ -> {
+                    if (overwrites) {
+                        observer.overwriteIdleImages();
+                    }
+                    // In the other rounds, the node must release its locks itself.
+                    if (locked.isPresent() && number % 2 == 1) {
+                        locked.get().evictIfOff();
+                    }
+                };
                 injected.addAll(new FaultInjector(current, whileActive).run(faults));
                 Topology.restoreAllHosts(lab);
                 if (external) {
@@ -173,6 +184,9 @@ final class ChaosRun implements AutoCloseable {
             takeovers += observation.leaderHistory().takeovers().size();
             if (!observation.refusals().isEmpty()) {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
+            }
+            if (locked.isPresent()) {
+                violations.addAll(locked.get().verifyAndStop());
             }
             descriptors
                     .verify()
@@ -253,7 +267,7 @@ final class ChaosRun implements AutoCloseable {
      */
     private static final class FaultInjector {
         private final Topology topology;
-        private final Runnable whileActive;
+        private final Fault.FaultAction whileActive;
         private final boolean synchronous;
         private final boolean strict;
         private final long originNanos;
@@ -262,7 +276,7 @@ final class ChaosRun implements AutoCloseable {
         private final PriorityQueue<Step> steps = new PriorityQueue<>(Comparator.comparingLong(Step::atNanos));
 
         /** @param whileActive runs after the injection of each fault, and must not block */
-        FaultInjector(Topology topology, Runnable whileActive) throws IOException {
+        FaultInjector(Topology topology, Fault.FaultAction whileActive) throws IOException {
             this.whileActive = whileActive;
             this.topology = topology;
             boolean plain = topology.lab().spec().bare();
@@ -310,7 +324,7 @@ final class ChaosRun implements AutoCloseable {
             planned.fault().inject().apply(topology);
             ActiveFault active = new ActiveFault(planned, startedAt, System.nanoTime());
             activeFaults.set(activeFaults.size() - 1, active);
-            whileActive.run();
+            whileActive.apply(topology);
             steps.add(
                     new Step(elapsed() + TimeUnit.MILLISECONDS.toNanos(planned.durationMillis()), _ -> revert(active)));
         }

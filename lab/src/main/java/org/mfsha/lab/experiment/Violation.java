@@ -9,6 +9,7 @@ record Violation(Rule rule, String detail) {
         NO_FALSE_ERRORS("error for a resent request that had succeeded"),
         OPERATIONS_COMPLETE("operation that has not ended"),
         LOCKS_ARE_EXCLUSIVE("lock granted to two clients"),
+        SERVICES_RUN_AGAIN("lock of a dead service"),
         NO_STALE_READS("lasting stale read under a lock"),
         RESULTS_MATCH_MODEL("result that differs from the model"),
         IDS_ARE_UNIQUE("inode number issued twice"),

@@ -219,6 +219,7 @@ class GuideLabTest {
 
         run(runner, TROUBLESHOOTING, "The cluster has no leader");
         run(runner, TROUBLESHOOTING, "Force a failover after the leader is permanently lost");
+        run(runner, TROUBLESHOOTING, "Move a service from a failed host");
 
         assertMountServes("existing");
     }

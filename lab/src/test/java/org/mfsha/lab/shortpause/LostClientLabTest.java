@@ -42,9 +42,9 @@ class LostClientLabTest extends RecoveryTests {
     /** A mount has left only if it did so clearly before the takeover, because the changelog has whole seconds. */
     private static final Duration ABSENCE = Duration.ofSeconds(5);
 
-    /** Runs first, because it expects that no session is reported. */
+    /** Runs before the last test, because it expects that no session is reported. */
     @Test
-    @Order(1)
+    @Order(2)
     void readerThatHasLeftIsNotReported() throws Exception {
         awaitRecovery();
         try (FileChannel log = FileChannel.open(first.resolve("read.log"), CREATE, APPEND)) {
@@ -79,8 +79,27 @@ class LostClientLabTest extends RecoveryTests {
         assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("appends-at-risk", "did not reconnect");
     }
 
+    /** An automounter does this all the time. The changelog does not show that such a mount has been unmounted. */
     @Test
-    @Order(2)
+    @Order(1)
+    void mountThatIsUnmountedJustBeforeACrashIsNotReported() throws Exception {
+        awaitRecovery();
+        cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        try (FileChannel log = FileChannel.open(first.resolve("shared.log"), CREATE, APPEND)) {
+            long disconnections = countEntries("|SESDISCONNECTED(");
+            try (var automount = cluster.lab().mountTemporarily("client2")) {
+                Files.writeString(automount.path().resolve("shared.log"), "0", APPEND);
+            }
+            Await.until("the unmount", Cluster.TIMEOUT, () -> countEntries("|SESDISCONNECTED(") > disconnections);
+
+            cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
+            appendAndAssertNoWarning(log, "a crash");
+        }
+        assertThat(second.resolve("shared.log")).hasContent("01");
+    }
+
+    @Test
+    @Order(3)
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void appendsThatWaitForAnAbsentMountDoNotBlockOtherOperations() throws Exception {
         awaitRecovery();

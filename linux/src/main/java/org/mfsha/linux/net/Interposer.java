@@ -39,7 +39,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     public static final Path LIBRARY = SynchronousLibrary.FILE.resolveSibling("libmfsha-interposer.so");
 
     /** Must equal {@code CHANNEL_VARIABLE} in {@code native/interposer/shared.h}. */
-    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_7";
+    private static final String CHANNEL_VARIABLE = "MFSHA_INTERPOSER_8";
 
     private static final int MAX_EVENTS = 256;
     private static final int EVENT_FIELDS = 4;
@@ -69,6 +69,7 @@ public final class Interposer implements ReplyControl, AutoCloseable {
     private static final NativeFunction HAS_LOST_REPORTS =
             SynchronousLibrary.bind("control_has_lost_reports", INT, POINTER);
     private static final NativeFunction REFUSALS = SynchronousLibrary.bind("control_refusals", LONG, POINTER, LONG);
+    private static final NativeFunction PEER_OF = SynchronousLibrary.bind("control_peer_of", LONG, POINTER, LONG);
     private static final NativeFunction RECORDS_SIZE = SynchronousLibrary.bind("control_records_size", LONG);
     private static final NativeFunction TAKE_RECORDS =
             SynchronousLibrary.bind("control_take_records", LONG, POINTER, POINTER);
@@ -325,6 +326,17 @@ public final class Interposer implements ReplyControl, AutoCloseable {
      */
     public long refusals(long session) {
         return callIfOpen(REFUSALS, link, session);
+    }
+
+    /**
+     * Returns the client's end of the connection on which a session has last registered with this mfsmaster. Empty if
+     * it has not, or if a session whose ID differs by a multiple of 32,768 has registered since.
+     */
+    public Optional<InetSocketAddress> peerOf(long session) {
+        long peer = callIfOpen(PEER_OF, link, session);
+        return peer == 0
+                ? Optional.empty()
+                : Optional.of(new SocketName((int) (peer >>> Character.SIZE), (char) peer).toSocketAddress());
     }
 
     /** Returns whether the library has ever lost a {@link LoanEvent.Bypassed} or a {@link LoanEvent.Appended}. */

@@ -13,7 +13,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,7 +35,7 @@ public final class Listeners {
      * The maximum number of sockets that are examined, because any user can bind an unlimited number of sockets to a
      * free port.
      */
-    private static final int MAX_SOCKETS = 10_000;
+    static final int MAX_SOCKETS = 10_000;
 
     /**
      * A port that is in use, and the process that uses it.
@@ -97,9 +96,9 @@ public final class Listeners {
             sockets.putAll(sockets(Path.of("/proc/thread-self/net", table), filter));
         }
         if (!sockets.isEmpty()) {
-            try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
+            try (DirectoryStream<Path> processes = SocketOwners.processes()) {
                 for (Path process : processes) {
-                    for (String held : heldBy(process, sockets.keySet())) {
+                    for (String held : SocketOwners.heldBy(process, sockets.keySet())) {
                         sockets.computeIfPresent(
                                 held,
                                 (_, socket) -> new Bound(
@@ -136,7 +135,7 @@ public final class Listeners {
         } catch (DirectoryIteratorException e) {
             throw e.getCause();
         }
-        return TcpConnections.listeningPorts((_, inode) -> targets.contains("socket:[" + inode + "]"));
+        return TcpConnections.listeningPorts((_, inode) -> targets.contains(SocketOwners.linkTarget(inode)));
     }
 
     /** Returns the selected sockets. The keys have the form of link targets in /proc/PID/fd: "socket:[INODE]". */
@@ -169,29 +168,6 @@ public final class Listeners {
             bytes.putInt(HexFormat.fromHexDigits(hex, at, at + 2 * Integer.BYTES));
         }
         return InetAddress.getByAddress(bytes.array());
-    }
-
-    private static List<String> heldBy(Path process, Set<String> sockets) {
-        List<String> held = new ArrayList<>();
-        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
-            for (Path descriptor : descriptors) {
-                String target = target(descriptor);
-                if (sockets.contains(target)) {
-                    held.add(target);
-                }
-            }
-        } catch (IOException | DirectoryIteratorException _) {
-            return List.copyOf(held); // The process has exited, or belongs to another user.
-        }
-        return List.copyOf(held);
-    }
-
-    private static String target(Path descriptor) {
-        try {
-            return Files.readSymbolicLink(descriptor).toString();
-        } catch (IOException _) {
-            return ""; // The descriptor was closed in the meantime.
-        }
     }
 
     private static Listener listener(Path process, int port) {

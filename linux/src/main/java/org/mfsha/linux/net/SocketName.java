@@ -10,6 +10,10 @@ record SocketName(int address, int port) {
         return new SocketName(numberOf(name.getAddress()), name.getPort());
     }
 
+    InetSocketAddress toSocketAddress() {
+        return new InetSocketAddress(InetAddress.ofLiteral(Integer.toUnsignedString(address)), port);
+    }
+
     static int numberOf(InetAddress address) {
         return ByteBuffer.wrap(address.getAddress()).getInt();
     }

@@ -11,7 +11,9 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
@@ -87,13 +89,34 @@ public final class TcpConnections {
             dump(kernel, AF_INET, TCP_ESTABLISHED, onlyPort, socket -> {
                 InetSocketAddress near = endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET);
                 if (local.contains((Inet4Address) near.getAddress()) && ports.contains(near.getPort())) {
-                    found.add(new Connection(
-                            near,
-                            endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, IPV4_BYTES, PORT_OFFSET + Short.BYTES)));
+                    found.add(new Connection(near, remoteEndpoint(socket)));
                 }
             });
         }
         return found;
+    }
+
+    /**
+     * Returns the established connections to a port of any host, by the inode numbers of their sockets.
+     *
+     * @param limit further connections are omitted
+     */
+    static Map<Long, Connection> establishedTo(int remotePort, int limit) throws IOException {
+        Map<Long, Connection> found = new HashMap<>();
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            dump(kernel, AF_INET, TCP_ESTABLISHED, 0, socket -> {
+                long inode = Integer.toUnsignedLong(socket.getInt(INODE_OFFSET)); // Before the byte order changes.
+                InetSocketAddress far = remoteEndpoint(socket);
+                if (far.getPort() == remotePort && found.size() < limit) {
+                    found.put(inode, new Connection(endpoint(socket, ADDRESS_OFFSET, IPV4_BYTES, PORT_OFFSET), far));
+                }
+            });
+        }
+        return found;
+    }
+
+    private static InetSocketAddress remoteEndpoint(ByteBuffer socket) throws UnknownHostException {
+        return endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, IPV4_BYTES, PORT_OFFSET + Short.BYTES);
     }
 
     /**

@@ -111,6 +111,7 @@ public record PreviousMaster(
         Map<Long, Duration> departed = departed();
         return inherited.sessions().stream()
                 .filter(session -> !carriedOver.contains(session) && !departed.containsKey(session))
+                .filter(session -> !mounts.unmounted().contains(session))
                 .collect(Collectors.toUnmodifiableSet());
     }
 

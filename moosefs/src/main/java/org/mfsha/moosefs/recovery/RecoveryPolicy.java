@@ -106,6 +106,7 @@ public final class RecoveryPolicy {
         handover = new Handover(inherited, resends.senders(), TIMEOUT, clients, sessions, late, phase, now);
         previous.departed().forEach((session, time) -> sessions.departed(session, now - time.toNanos()));
         previous.absent().mounts().forEach(mount -> inherit(mount, previous, now));
+        previous.mounts().unmounted().forEach(session -> mountEnded(session, now));
     }
 
     private void inherit(AbsentMounts.Mount mount, PreviousMaster previous, long now) {
@@ -177,6 +178,17 @@ public final class RecoveryPolicy {
     }
 
     /**
+     * Ends all waits for a mount that can send nothing more, to the master or to a chunkserver. It has unmounted, or
+     * its host has rebooted or is known to be off. The removal of a session does not prove that, because a mount that
+     * was only cut off continues with a new session (mastercomm.c, fs_reconnect; 3.0.117 and 4.59.2).
+     */
+    public void mountEnded(long session, long now) {
+        sessions.closed(session, now);
+        locks.unmounted(session);
+        late.forget(session);
+    }
+
+    /**
      * Handles a message from the client.
      *
      * @throws ProtocolException if the client has too many unanswered requests; the caller must close the connection
@@ -185,9 +197,7 @@ public final class RecoveryPolicy {
         long session = client.session();
         if (!Messages.expectsReply(packet.type(), Messages.id(packet))) {
             if (Client.closesSession(packet)) {
-                sessions.closed(session, now);
-                locks.unmounted(session);
-                late.forget(session);
+                mountEnded(session, now);
             }
             client.endpoint().toMaster(packet);
             return;

@@ -390,7 +390,8 @@ public final class TakeoverEntries implements AutoCloseable {
         }
         boolean safe = !lost.mayExist()
                 || (nextChunkId.isKnown() && (!lost.mayHaveReachedClients() || freeInodes.covers(lost)));
-        var previous = new PreviousMounts(mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds));
+        var previous = new PreviousMounts(
+                mounts.hosts(), sessions.disconnectedFor(lastSeconds, seconds), sessions.unmounted(replyRecords));
         return new Plan(entries, inherited(writes, unanswered, seconds).withPresumed(presumed), safe, previous);
     }
 

@@ -22,6 +22,11 @@ public final class MasterProbe implements AutoCloseable {
 
     private static final Duration FIRST_TIMER = Duration.ofMillis(1_100);
 
+    /** MFS_ERROR_NOTFOUND and MFS_ERROR_ACTIVE (MFSCommunication.h, 3.0.117 and 4.59.2). */
+    private static final int NO_SUCH_SESSION = 41;
+
+    private static final int SESSION_CONNECTED = 42;
+
     private final PacketChannel channel;
     private final Duration requestTimeout;
     private final ReentrantLock requestLock = new ReentrantLock();
@@ -158,6 +163,39 @@ public final class MasterProbe implements AutoCloseable {
                 exchangeLocked(SessionList.request(master), Packet.SESSION_LIST_REPLY), master, channel.peer());
     }
 
+    /**
+     * Removes a session, which releases its file locks and closes its files (sessions.c, sessions_force_remove; 3.0.117
+     * and 4.59.2). The caller must know that its mount has ended, because a running one would not notice that loss.
+     *
+     * @return whether the session no longer exists; false if the master has refused, because the session is connected
+     */
+    public boolean removeSession(long session) throws IOException {
+        ByteBuffer request = ByteBuffer.allocate(5)
+                .put((byte) 0) // MFS_SESSION_COMMAND_REMOVE
+                .putInt((int) session);
+        Packet reply = exchangeLocked(new Packet(Packet.SESSION_COMMAND, request.array()), Packet.SESSION_COMMAND + 1);
+        int status = new PayloadReader("result of removing a session from " + channel.peer(), reply).u8();
+        return switch (status) {
+            case 0, NO_SUCH_SESSION -> true;
+            case SESSION_CONNECTED -> false;
+            default ->
+                throw new ProtocolException(
+                        channel.peer() + " has refused to remove session " + session + " with status " + status);
+        };
+    }
+
+    /**
+     * Requests the files on which a session holds a {@code flock} or a POSIX lock. That takes one request, and a
+     * further one for each file that the session has open, up to {@link LockedFiles#MAX_EXAMINED}.
+     */
+    public LockedFiles lockedFiles(long session) throws IOException {
+        return LockedFiles.request(session, (type, number) -> exchangeLocked(withNumber(type, number), type + 1));
+    }
+
+    private static Packet withNumber(int type, long number) {
+        return new Packet(type, ByteBuffer.allocate(4).putInt((int) number).array());
+    }
+
     /** Requests the storage classes. Empty if the layout of this MooseFS version is not known. */
     public Optional<StorageClasses> storageClasses() throws IOException {
         requestLock.lock();
@@ -181,9 +219,7 @@ public final class MasterProbe implements AutoCloseable {
 
     /** Requests one of a file's paths (matoclserv.c, matoclserv_mass_resolve_paths), decoded as UTF-8. */
     public String path(long inode) throws IOException {
-        var request = new Packet(
-                Packet.RESOLVE_PATHS, ByteBuffer.allocate(4).putInt((int) inode).array());
-        Packet reply = exchangeLocked(request, Packet.RESOLVE_PATHS + 1);
+        Packet reply = exchangeLocked(withNumber(Packet.RESOLVE_PATHS, inode), Packet.RESOLVE_PATHS + 1);
         PayloadReader in = new PayloadReader("path from " + channel.peer(), reply);
         in.skip(8); // inode, size of all paths
         String path = new String(reply.payload(), 12, in.length(), StandardCharsets.UTF_8);

@@ -69,6 +69,15 @@ public record Packet(int type, byte[] payload) {
     /** {@code CLTOMA_CSSERV_COMMAND}: {@code command:8 ip:32 port:16}. */
     public static final int CSSERV_COMMAND = 524;
 
+    /** {@code CLTOMA_SESSION_COMMAND}: {@code command:8 session:32}. */
+    public static final int SESSION_COMMAND = 526;
+
+    /** {@code CLTOMA_LIST_OPEN_FILES}: {@code session:32}. */
+    public static final int LIST_OPEN_FILES = 532;
+
+    /** {@code CLTOMA_LIST_ACQUIRED_LOCKS}: {@code inode:32}. */
+    public static final int LIST_LOCKS = 534;
+
     /** {@code CLTOMA_MASS_RESOLVE_PATHS}: {@code inode:32}, repeated. */
     public static final int RESOLVE_PATHS = 536;
 

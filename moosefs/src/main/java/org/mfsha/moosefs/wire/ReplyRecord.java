@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param checksum {@link String#hashCode} of the entry's text. After a takeover, another entry can have that version
  * @param thread the message id, which names a thread of the mount
  * @param reply the reply, which starts with the message id; empty if the session no longer waits for it. The interposer
- *     reports that with a second record for the same version, a <i>receipt</i>, whose checksum and id are 0
+ *     reports that with a second record for the same version, a <i>receipt</i>, whose checksum and id are 0. The
+ *     record of a {@code SESDISCONNECTED} entry has no reply either, and shows that the client has unmounted
  */
 public record ReplyRecord(long version, long session, int checksum, int thread, Optional<Packet> reply) {
     /** The type of the message, "mfr1" in ASCII. A standby requests the records with a keep-alive that contains it. */
@@ -57,6 +58,11 @@ public record ReplyRecord(long version, long session, int checksum, int thread, 
         }
         byte[] reply = Arrays.copyOfRange(packet.payload(), REPLY_OFFSET, REPLY_OFFSET + length);
         return new ReplyRecord(version, session, checksum, thread, Optional.of(new Packet(type, reply)));
+    }
+
+    /** Returns whether this record belongs to the entry with its version that has the given text. */
+    public boolean belongsTo(String entryText) {
+        return checksum == entryText.hashCode();
     }
 
     /** Returns this record as it is after its receipt. */

@@ -43,6 +43,7 @@ public final class Scenario {
     private Set<Long> carriedOver = Set.of();
     private List<Reserved> restored = List.of();
     private Map<Long, Duration> disconnectedFor = Map.of();
+    private Set<Long> unmounted = Set.of();
     private ChunkResolution chunks = ChunkResolution.NONE;
     private AbsentMounts absent = AbsentMounts.NONE;
 
@@ -67,7 +68,7 @@ public final class Scenario {
     }
 
     private void restart() {
-        var mounts = new PreviousMounts(Map.of(), disconnectedFor);
+        var mounts = new PreviousMounts(Map.of(), disconnectedFor, unmounted);
         policy = new RecoveryPolicy(
                 new PreviousMaster(inherited, mounts, chunks, carriedOver, restored, evidence, outage, absent), now);
         advance(0);
@@ -85,6 +86,11 @@ public final class Scenario {
 
     public void restartWithDeparted(Map<Long, Duration> sessions) {
         disconnectedFor = sessions;
+        restart();
+    }
+
+    public void restartWithUnmounted(Set<Long> sessions) {
+        unmounted = sessions;
         restart();
     }
 

@@ -102,6 +102,11 @@ final class AbsentPeers {
         return awaitsPeers;
     }
 
+    /** Stops waiting for the peers at these addresses. */
+    void forget(Set<String> addresses) {
+        absent.removeIf(peer -> addresses.contains(peer.address()));
+    }
+
     /**
      * Records the peers that are connected now, and returns the problem to report.
      *

@@ -27,7 +27,7 @@ import org.mfsha.moosefs.wire.SessionList.Session;
  */
 final class MountHealth {
     /** The description of one list. */
-    record Report(PeerCounts mounts, Optional<Problem> problem) {}
+    record Report(PeerCounts mounts, Set<Long> refused, Optional<Problem> problem) {}
 
     private record Disconnection(Instant since, long refusals) {}
 
@@ -62,6 +62,7 @@ final class MountHealth {
         Map<Long, Disconnection> earlier = disconnections;
         disconnections = new HashMap<>();
         List<UnavailablePeer> peers = new ArrayList<>();
+        Set<Long> refused = new HashSet<>();
         for (Session session : sessions) {
             if (!session.connected()) {
                 long count = refusals.applyAsLong(session.id());
@@ -69,6 +70,9 @@ final class MountHealth {
                 Disconnection before = earlier.getOrDefault(session.id(), new Disconnection(time, count));
                 disconnections.put(session.id(), new Disconnection(before.since(), count));
                 State state = count > before.refusals() ? State.REFUSED : State.ABSENT;
+                if (state == State.REFUSED) {
+                    refused.add(session.id());
+                }
                 if (state == State.REFUSED || expected.contains(session.id())) {
                     peers.add(new UnavailablePeer(
                             session.address(), session.address(), session.mountPoint(), state, before.since()));
@@ -76,7 +80,7 @@ final class MountHealth {
             }
         }
         PeerCounts mounts = PeerCounts.of(sessions.size() - disconnections.size(), peers, hostName);
-        return new Report(mounts, mounts.refused() == 0 ? Optional.empty() : Optional.of(refused(mounts)));
+        return new Report(mounts, refused, refused.isEmpty() ? Optional.empty() : Optional.of(refused(mounts)));
     }
 
     private void updateExpected(List<Session> sessions) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.serving.connections.AbsentPeers.Peer;
@@ -29,8 +30,9 @@ import org.mfsha.moosefs.wire.SessionList;
 import org.mfsha.moosefs.wire.SessionList.Session;
 
 /**
- * Polls mfsmaster for its sessions, and passes them to {@link MountHealth} and {@link AbsentPeers}. The interval grows
- * with mfsmaster's work for the list. {@link #runRound} runs on one thread; any thread may call the other methods.
+ * Polls mfsmaster for its sessions, and passes them to {@link MountHealth}, {@link AbsentPeers} and
+ * {@link AbsentLocks}. The interval grows with mfsmaster's work for the list. {@link #runRound} runs on one thread; any
+ * thread may call the other methods.
  */
 public final class MountMonitor implements LeaderTask {
     private static final Logger LOG = System.getLogger(MountMonitor.class.getName());
@@ -41,14 +43,20 @@ public final class MountMonitor implements LeaderTask {
     private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
+    /** After this time, a round leaves the locks of further sessions to the next one. */
+    private static final Duration LOCK_QUERY_TIME = Duration.ofMillis(100);
+
     private final MasterEndpoint endpoint;
     private final Interposer interposer;
     private final HostNames names;
     private final MountHealth health;
     private final AbsentPeers absentPeers;
+    private final AbsentLocks absentLocks;
+    private final Set<String> evictedHosts = ConcurrentHashMap.newKeySet();
     private final long startedAt = BootClock.nanos();
     private Duration interval = MIN_INTERVAL;
     private volatile Optional<PeerCounts> mounts = Optional.empty();
+    private volatile Set<Long> refused = Set.of();
     private volatile List<Problem> problems = List.of();
 
     /** The sessions that were disconnected in the first list after the takeover. */
@@ -60,6 +68,7 @@ public final class MountMonitor implements LeaderTask {
         this.interposer = interposer;
         this.names = names;
         this.absentPeers = AbsentPeers.of(former, endpoint, names::of);
+        this.absentLocks = new AbsentLocks(names::of);
         this.health = new MountHealth(
                 former.clients().stream()
                         .map(connection -> connection.client().getAddress().getHostAddress())
@@ -77,7 +86,7 @@ public final class MountMonitor implements LeaderTask {
         try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
             SessionList list = master.sessions();
             interval = MIN_INTERVAL.plus(list.pause());
-            examine(list.sessions());
+            examine(list.sessions(), master);
         } catch (IOException e) {
             // The status shows the mounts as unknown, and the health check reports an mfsmaster that does not reply.
             LOG.log(
@@ -89,7 +98,7 @@ public final class MountMonitor implements LeaderTask {
         return Optional.of(interval);
     }
 
-    private void examine(List<Session> sessions) throws IOException {
+    private void examine(List<Session> sessions, MasterProbe master) throws IOException {
         if (late.isEmpty()) {
             late = Optional.of(sessions.stream()
                     .filter(session -> !session.connected())
@@ -98,7 +107,12 @@ public final class MountMonitor implements LeaderTask {
         MountHealth.Report report =
                 health.update(sessions, interposer::refusals, Instant.now().truncatedTo(ChronoUnit.SECONDS));
         List<Problem> found = new ArrayList<>(report.problem().stream().toList());
+        refused = report.refused();
+        absentLocks.update(sessions, this::isRefused);
+        requestLocks(master);
+        absentLocks.problem().ifPresent(found::add);
         if (absentPeers.awaitsPeers()) {
+            absentPeers.forget(evictedHosts);
             absentPeers
                     .update(connectedPeers(sessions), Duration.ofNanos(BootClock.nanos() - startedAt))
                     .ifPresent(found::add);
@@ -108,6 +122,15 @@ public final class MountMonitor implements LeaderTask {
                 .forEach(problem -> LOG.log(Level.WARNING, problem.message()));
         mounts = Optional.of(report.mounts());
         problems = List.copyOf(found);
+    }
+
+    private void requestLocks(MasterProbe master) throws IOException {
+        long deadline = BootClock.nanos() + LOCK_QUERY_TIME.toNanos();
+        for (long session : absentLocks.unexamined()) {
+            if (BootClock.nanos() - deadline < 0) {
+                absentLocks.onExamined(session, master.lockedFiles(session));
+            }
+        }
     }
 
     private List<Peer> connectedPeers(List<Session> sessions) throws IOException {
@@ -139,6 +162,16 @@ public final class MountMonitor implements LeaderTask {
     public Optional<String> nameOf(long session) {
         return late.map(sessions -> sessions.get(session))
                 .map(found -> names.of(found.address()) + ":" + found.mountPoint());
+    }
+
+    /** Returns whether mfsmaster has refused a reconnection of the session between the last two polls. */
+    boolean isRefused(long session) {
+        return refused.contains(session);
+    }
+
+    /** Stops waiting for the peers at these dotted IPv4 addresses. */
+    void hostIsOff(Set<String> addresses) {
+        evictedHosts.addAll(addresses);
     }
 
     /** See {@link AbsentPeers#awaitsPeers}. */

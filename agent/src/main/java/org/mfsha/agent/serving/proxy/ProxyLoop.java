@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -115,6 +117,7 @@ final class ProxyLoop {
     private final List<InetAddress> awaitedClients;
     private final Semaphore relayed = new Semaphore(0);
     private final CountDownLatch handedOver = new CountDownLatch(1);
+    private final Queue<Long> endedMounts = new ConcurrentLinkedQueue<>();
     private final int maxDescriptors;
 
     private volatile ProxyReport report;
@@ -198,6 +201,11 @@ final class ProxyLoop {
     /** Stops the policy's timeouts while clients cannot reach the master, and restarts them afterwards. */
     void suspended(boolean isSuspended) {
         suspended = isSuspended;
+    }
+
+    /** Makes the next tick call {@link RecoveryPolicy#mountEnded}. */
+    void mountEnded(long session) {
+        endedMounts.add(session);
     }
 
     /** See {@link Recovery#watchHeldReplies}. */
@@ -417,6 +425,9 @@ final class ProxyLoop {
 
     private void tick(long now) throws IOException {
         connections.values().forEach(connection -> connection.tick(now));
+        while (!endedMounts.isEmpty()) {
+            policy.mountEnded(endedMounts.remove(), now);
+        }
         Optional<Long> heldSince = repliesHeldSince.get().filter(since -> now - since >= LONG_HOLD.toNanos());
         boolean unreachable = suspended || heldSince.isPresent();
         if (unreachable && suspendedAt.isEmpty()) {

@@ -82,7 +82,7 @@ public final class Recovery implements AutoCloseable {
      *
      * @param chunkservers its last known connections to chunkservers
      * @param clients its last known connections to clients
-     * @param lostHost its dotted IPv4 addresses if its host may be down, otherwise empty
+     * @param lostHost its dotted IPv4 addresses if its host may be down, and those of the evicted hosts
      * @param outage the time since it was last known to serve its clients; empty if it never reported its connections
      */
     public record FormerPeers(
@@ -96,6 +96,13 @@ public final class Recovery implements AutoCloseable {
                     .filter(connection ->
                             !lostHost.contains(connection.client().getAddress().getHostAddress()))
                     .toList();
+        }
+
+        /** Returns a copy in which the host with these dotted IPv4 addresses counts as lost too. */
+        FormerPeers withLostHost(Set<String> addresses) {
+            Set<String> lost = new HashSet<>(lostHost);
+            lost.addAll(addresses);
+            return new FormerPeers(chunkservers, clients, lost, outage);
         }
 
         /** Returns the elements that remain if each of {@code removed} takes away one with the same key. */
@@ -134,20 +141,21 @@ public final class Recovery implements AutoCloseable {
     private final MasterConnections connections;
     private final MasterFirewall firewall;
     private final Interposer interposer;
-    private final Registration.Expectation expectation;
+    private final Duration writeTimeout;
+    private final Duration replicationTimeout;
     private final Pacing pacing;
     private final long outageStartNanos;
     private final KnownChunkservers chunkservers;
-    private final FormerPeers formerPeers;
     private final Set<Pause> pauses = EnumSet.noneOf(Pause.class);
     private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile FormerPeers formerPeers;
     private volatile Optional<LoanChannel> loans = Optional.empty();
     private volatile Optional<Running> running = Optional.empty();
     private volatile Optional<String> proxyFailure = Optional.empty();
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Set<Long> notCarriedOver = Set.of();
     private volatile boolean appendsPreserved;
-    private volatile PreviousMounts mounts = new PreviousMounts(Map.of(), Map.of());
+    private volatile PreviousMounts mounts = PreviousMounts.NONE;
 
     private Recovery(
             MasterEndpoint endpoint,
@@ -165,11 +173,8 @@ public final class Recovery implements AutoCloseable {
         this.formerPeers = formerPeers;
         this.chunkservers = chunkservers;
         this.pacing = pacing;
-        this.expectation = new Registration.Expectation(
-                formerPeers.awaitedChunkservers().size(),
-                formerPeers.lostHost(),
-                Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS)),
-                Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS)));
+        this.writeTimeout = Duration.ofMillis(config.value(Key.CHUNKSERVER_WAIT_MILLIS));
+        this.replicationTimeout = Duration.ofSeconds(config.value(Key.REPLICATIONS_DELAY_SECONDS));
         this.outageStartNanos =
                 BootClock.nanos() - formerPeers.outage().orElse(UNKNOWN_OUTAGE).toNanos();
     }
@@ -241,12 +246,29 @@ public final class Recovery implements AutoCloseable {
         notCarriedOver = previous.notCarriedOver();
         appendsPreserved = previous.appendsPreserved();
         var policy = new RecoveryPolicy(previous, now);
-        var monitor = new RegistrationMonitor(endpoint, expectation, jobs, chunkservers, closed);
+        var monitor = new RegistrationMonitor(endpoint, expectation(), jobs, chunkservers, closed);
         Optional<ProxyLoop> loop = loans.flatMap(channel -> createLoop(channel, policy, monitor));
         var current = new Running(now, monitor, loop);
         running = Optional.of(current);
         Workers.start("recovery-proxy", () -> runProxy(jobs, loop));
         Workers.start("recovery", () -> runUntilComplete(current));
+    }
+
+    private Registration.Expectation expectation() {
+        FormerPeers peers = formerPeers;
+        return new Registration.Expectation(
+                peers.awaitedChunkservers().size(), peers.lostHost(), writeTimeout, replicationTimeout);
+    }
+
+    /** Stops waiting for a mount that has ended; see {@link RecoveryPolicy#mountEnded}. Valid after {@link #start}. */
+    public void mountEnded(long session) {
+        running.flatMap(Running::loop).ifPresent(loop -> loop.mountEnded(session));
+    }
+
+    /** Stops waiting for the chunkservers of a host that is off, given its dotted IPv4 addresses. */
+    public synchronized void hostIsOff(Set<String> addresses) {
+        formerPeers = formerPeers.withLostHost(addresses);
+        running.ifPresent(current -> current.monitor().expect(expectation()));
     }
 
     private Optional<ProxyLoop> createLoop(LoanChannel channel, RecoveryPolicy policy, RegistrationMonitor monitor) {

@@ -41,12 +41,12 @@ final class RegistrationMonitor {
     private static final long INTERVAL_MILLIS = 100;
 
     private final MasterEndpoint endpoint;
-    private final Registration.Expectation expectation;
     private final Recovery.ChunkJobs jobs;
     private final KnownChunkservers known;
     private final Set<InetSocketAddress> askedForDisks = new HashSet<>();
     private final Set<String> diskless = ConcurrentHashMap.newKeySet();
     private final CountDownLatch closed;
+    private volatile Registration.Expectation expectation;
     private volatile Registration.Progress progress = Registration.Progress.NONE;
     private volatile Optional<Duration> duration = Optional.empty();
     private volatile Optional<String> problem = Optional.empty();
@@ -71,6 +71,11 @@ final class RegistrationMonitor {
         this.jobs = jobs;
         this.known = known;
         this.closed = closed;
+    }
+
+    /** Replaces the chunkservers to wait for, from the next poll on. */
+    void expect(Registration.Expectation reduced) {
+        expectation = reduced;
     }
 
     Registration.Progress progress() {
@@ -106,6 +111,7 @@ final class RegistrationMonitor {
         try {
             do {
                 if (duration.isEmpty()) {
+                    registration.expect(expectation);
                     sample(registration);
                 }
                 progress = registration.progress(BootClock.nanos());

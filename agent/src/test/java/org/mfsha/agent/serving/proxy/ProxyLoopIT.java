@@ -545,7 +545,7 @@ final class ProxyLoopIT implements ProxyLoop.Host {
                 List.of(), List.of(), absentFor.keySet(), openFiles, UnansweredChanges.NONE, Map.of());
         var previous = new PreviousMaster(
                 inherited,
-                new PreviousMounts(Map.of(), absentFor),
+                new PreviousMounts(Map.of(), absentFor, Set.of()),
                 ChunkResolution.NONE,
                 Set.of(),
                 List.of(),

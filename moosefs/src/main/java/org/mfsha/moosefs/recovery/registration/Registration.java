@@ -54,7 +54,7 @@ public final class Registration {
      *
      * @param count how many the previous master had, without those on the lost host; 0 if unknown, which means all that
      *     the metadata lists and that are not in maintenance
-     * @param lostHost dotted IPv4 addresses of the previous leader if its host may be down, otherwise empty
+     * @param lostHost the dotted IPv4 addresses of the previous leader if its host may be down, and of evicted hosts
      * @param writeTimeout how long writes wait for a chunkserver that does not reconnect
      * @param replicationTimeout how long replication, and requests for chunks without a copy, wait for it
      */
@@ -96,8 +96,8 @@ public final class Registration {
                 new Progress(0, 0, true, 0, 0, Optional.empty(), false, false, false, false);
     }
 
-    private final Expectation expectation;
     private final Set<String> diskless = new HashSet<>();
+    private Expectation expectation;
     private Optional<ChunkProgress> chunks = Optional.empty();
     private int connected;
     private int expected;
@@ -130,6 +130,11 @@ public final class Registration {
         this.expected = expectation.count();
         this.lastArrivalAt = now;
         this.lastCopyAt = now;
+    }
+
+    /** Replaces the expectation, for example when a further host is known to be off. */
+    public void expect(Expectation changed) {
+        expectation = changed;
     }
 
     /**

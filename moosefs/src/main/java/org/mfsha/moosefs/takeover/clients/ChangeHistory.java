@@ -130,7 +130,7 @@ public final class ChangeHistory implements Tracker {
         for (ChangelogEntry entry : changes.newestFirst(at -> servedSeconds - at <= WINDOW_SECONDS)) {
             Optional<ReplyRecord> record = entry.version() > unknownVersion
                     ? Optional.ofNullable(records.get(entry.version()))
-                            .filter(found -> found.checksum() == entry.text().hashCode())
+                            .filter(found -> found.belongsTo(entry.text()))
                     : Optional.empty();
             try {
                 attribution.addEarlier(changeOf(ParsedEntry.parse(entry)), record);

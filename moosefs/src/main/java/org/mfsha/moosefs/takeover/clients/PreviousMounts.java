@@ -11,15 +11,20 @@ import java.util.stream.Collectors;
  * @param hosts by session, the client's dotted IPv4 address; omitted where it is unknown
  * @param disconnectedFor by session, the time since its disconnection, in whole seconds. Empty if no session was
  *     connected, because the master may then have been cut off from mounts that are still running
+ * @param unmounted the sessions whose clients are known to have unmounted
  */
-public record PreviousMounts(Map<Long, String> hosts, Map<Long, Duration> disconnectedFor) {
+public record PreviousMounts(Map<Long, String> hosts, Map<Long, Duration> disconnectedFor, Set<Long> unmounted) {
+    /** The value for a master without sessions. */
+    public static final PreviousMounts NONE = new PreviousMounts(Map.of(), Map.of(), Set.of());
+
     /** The precision of the timestamps in the changelog. */
     private static final Duration PRECISION = Duration.ofSeconds(1);
 
-    /** Copies the maps. */
+    /** Copies the collections. */
     public PreviousMounts {
         hosts = Map.copyOf(hosts);
         disconnectedFor = Map.copyOf(disconnectedFor);
+        unmounted = Set.copyOf(unmounted);
     }
 
     /**

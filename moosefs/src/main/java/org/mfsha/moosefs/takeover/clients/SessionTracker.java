@@ -3,6 +3,7 @@ package org.mfsha.moosefs.takeover.clients;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -19,6 +20,7 @@ import org.mfsha.moosefs.files.ParsedEntry;
 import org.mfsha.moosefs.takeover.tracking.TolerantReader;
 import org.mfsha.moosefs.takeover.tracking.Tracker;
 import org.mfsha.moosefs.wire.MooseConstants;
+import org.mfsha.moosefs.wire.ReplyRecord;
 
 /**
  * Tracks the client sessions that are certain to exist at the current changelog position. Not thread-safe.
@@ -68,6 +70,10 @@ public final class SessionTracker implements Tracker {
     }
 
     private final SortedMap<Long, Session> sessions = new TreeMap<>();
+
+    /** The last entry of each session that this entry has disconnected. */
+    private final Map<Long, ChangelogEntry> disconnections = new HashMap<>();
+
     private final boolean logsReconnections;
 
     private Set<Long> listedAsDisconnected = Set.of();
@@ -106,8 +112,11 @@ public final class SessionTracker implements Tracker {
             case ADD -> put(entry.numericResult(), export(entry, 1), CONNECTED);
             case CHANGE -> put(entry.number(0), export(entry, 2), CONNECTED);
             case CONNECT -> put(entry.number(0), exportOf(entry.number(0)), CONNECTED);
-            case DISCONNECT -> put(entry.number(0), exportOf(entry.number(0)), entry.timestampSeconds());
-            case DELETE -> sessions.remove(entry.number(0));
+            case DISCONNECT -> disconnect(entry);
+            case DELETE -> {
+                sessions.remove(entry.number(0));
+                disconnections.remove(entry.number(0));
+            }
             case NONE, SKIP_ID -> {}
         }
         if (!logsReconnections && entry.operation().onOpenFiles() == OnOpenFiles.OPEN) {
@@ -116,7 +125,16 @@ public final class SessionTracker implements Tracker {
         }
     }
 
+    private void disconnect(ParsedEntry entry) throws MetadataException {
+        long session = entry.number(0);
+        put(session, exportOf(session), entry.timestampSeconds());
+        if (sessions.containsKey(session)) {
+            disconnections.put(session, entry.unparsed());
+        }
+    }
+
     private void put(long session, Export export, long disconnectedAt) {
+        disconnections.remove(session);
         if (sessions.size() < MAX_SESSIONS || sessions.containsKey(session)) {
             sessions.put(session, new Session(export, disconnectedAt, highestSeconds));
         } else {
@@ -159,6 +177,7 @@ public final class SessionTracker implements Tracker {
     /** Records that the tracked sessions may differ from those of mfsmaster. */
     public void invalidate() {
         sessions.clear();
+        disconnections.clear();
         complete = false;
     }
 
@@ -231,6 +250,22 @@ public final class SessionTracker implements Tracker {
                     .ifPresent(since -> times.put(id, Duration.ofSeconds(nowSeconds - since)));
         }
         return times.size() < sessions.size() ? times : Map.of();
+    }
+
+    /**
+     * Returns the sessions whose clients have unmounted. mfsmaster deletes such a session only up to 120 s later.
+     *
+     * @param records the reply records by version
+     */
+    public Set<Long> unmounted(Map<Long, ReplyRecord> records) {
+        Set<Long> unmounted = new HashSet<>();
+        disconnections.forEach((session, entry) -> {
+            ReplyRecord record = records.get(entry.version());
+            if (record != null && record.session() == session && record.belongsTo(entry.text())) {
+                unmounted.add(session);
+            }
+        });
+        return unmounted;
     }
 
     /** Lists the tracked sessions. The argument is that of {@link #disconnectedSince}. */

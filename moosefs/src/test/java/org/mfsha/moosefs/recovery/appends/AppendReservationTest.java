@@ -64,6 +64,19 @@ final class AppendReservationTest {
     }
 
     @Test
+    void neitherAwaitsNorReportsASessionThatUnmountedJustBeforeTheTakeover() {
+        var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
+        scenario.restartWithUnmounted(Set.of(1L));
+        Mount appender = scenario.reconnect(2);
+        appender.assertDelayed(reserve(1, FILE));
+
+        scenario.advance(700);
+        appender.assertMasterReceived(reserve(1, FILE));
+        scenario.advance(20_000);
+        assertThat(scenario.policy.appendRisks(scenario.now)).isEqualTo(new AppendRisks(List.of(), List.of()));
+    }
+
+    @Test
     void waitsAgainForASessionThatLosesItsConnectionWithBufferedData() {
         var scenario = new Scenario(OPEN_IN_BOTH_SESSIONS);
         Mount writer = scenario.reconnect(1);

@@ -44,6 +44,21 @@ final class InheritedLocksTest {
     }
 
     @Test
+    void unlocksTheChunkOfAnAbsentMountAsSoonAsThatMountIsKnownToHaveEnded() {
+        var hostLoss = new Scenario(OPEN_IN_BOTH_SESSIONS, openWrite(CHUNK, FILE, false));
+        hostLoss.registration = Scenario.CHUNKSERVER_ABSENT;
+        Mount reader = hostLoss.reconnect(2);
+        reader.assertDelayed(read(1, FILE));
+        hostLoss.advance(30_000);
+        reader.assertMasterReceived();
+
+        hostLoss.policy.mountEnded(1, hostLoss.now);
+        hostLoss.advance(10);
+
+        reader.assertMasterReceived(unlock());
+    }
+
+    @Test
     void forwardsAWaiterUnchangedWhenTheOwnerEndsItsWrite() {
         second.assertDelayed(write(1, FILE));
 

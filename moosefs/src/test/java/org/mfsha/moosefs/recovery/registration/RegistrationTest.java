@@ -53,6 +53,19 @@ final class RegistrationTest {
     }
 
     @Test
+    void stopsWaitingForTheChunkserverOfAnEvictedHost() {
+        sample(100, "++-", 600, false);
+        assertThat(sample(2_000, "++-", 600, false).writable()).isFalse();
+
+        registration.expect(
+                new Registration.Expectation(2, Set.of("10.0.0.2"), Duration.ofSeconds(6), Duration.ofMinutes(1)));
+
+        assertThat(sample(2_010, "++-", 600, false))
+                .returns(true, Progress::writable)
+                .returns(true, Progress::finished);
+    }
+
+    @Test
     void followsProgressReportedByMasterWithoutTimingOut() {
         assertThat(sample(100, "---", 0, false))
                 .returns(false, Progress::writable)

@@ -1,0 +1,116 @@
+package org.mfsha.agent.serving.connections;
+
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.mfsha.agent.serving.proxy.Recovery;
+import org.mfsha.agent.serving.vip.MasterEndpoint;
+import org.mfsha.agent.status.Eviction;
+import org.mfsha.linux.net.Interposer;
+import org.mfsha.linux.net.TcpConnections;
+import org.mfsha.moosefs.files.Printable;
+import org.mfsha.moosefs.wire.LockedFiles;
+import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.SessionList.Session;
+
+/**
+ * Describes and removes the sessions of the serving mfsmaster. It does not decide whether a mount has ended. A method
+ * throws an {@link IOException} if mfsmaster does not reply within a few seconds. Thread-safe.
+ */
+public final class MasterSessions {
+    private static final Logger LOG = System.getLogger(MasterSessions.class.getName());
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+    private final MasterEndpoint endpoint;
+    private final long metadataId;
+    private final Interposer interposer;
+    private final Recovery recovery;
+    private final MountMonitor monitor;
+
+    /** Creates the object for one leadership. */
+    public MasterSessions(
+            MasterEndpoint endpoint, long metadataId, Interposer interposer, Recovery recovery, MountMonitor monitor) {
+        this.endpoint = endpoint;
+        this.metadataId = metadataId;
+        this.interposer = interposer;
+        this.recovery = recovery;
+        this.monitor = monitor;
+    }
+
+    /** Returns the ID of the file system. Another one uses the same session IDs. */
+    public long metadataId() {
+        return metadataId;
+    }
+
+    /** Returns the sessions that have not been unmounted. */
+    public List<Session> list() throws IOException {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            return master.sessions().sessions();
+        }
+    }
+
+    /** Returns the client's end of a session's connection; empty if it has none, or the interposer does not know it. */
+    public Optional<InetSocketAddress> peerOf(Session session) {
+        return session.connected() ? interposer.peerOf(session.id()) : Optional.empty();
+    }
+
+    /** Returns whether the session has tried to reconnect in the last seconds, and mfsmaster has refused it. */
+    public boolean isRefused(Session session) {
+        return monitor.isRefused(session.id());
+    }
+
+    /** Returns the connections of the mounts and chunkservers at these dotted IPv4 addresses. */
+    public List<TcpConnections.Entry> connectionsOf(Set<String> addresses) throws IOException {
+        Set<Integer> ports = Set.of(endpoint.ports().clients(), endpoint.ports().chunkservers());
+        return TcpConnections.entries(connection -> ports.contains(connection.local().getPort())
+                && addresses.contains(connection.remote().getAddress().getHostAddress()));
+    }
+
+    /** Describes a session for the operator, with the paths of the files that it has locked. */
+    public Eviction.Mount describe(Session session) throws IOException {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            LockedFiles files = master.lockedFiles(session.id());
+            List<String> paths = new ArrayList<>();
+            for (long inode : files.inodes()) {
+                paths.add(Printable.of(master.path(inode)));
+            }
+            return new Eviction.Mount(
+                    session.id(), session.address(), session.mountPoint(), paths, !files.isIncomplete());
+        }
+    }
+
+    /**
+     * Removes the session of a mount that has ended, and ends the recovery's waits for it.
+     *
+     * @param evidence completes the sentence "The mount has ended, because ...", for the log
+     * @return false if the session is still connected
+     */
+    public boolean remove(Session session, String evidence) throws IOException {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            if (!master.removeSession(session.id())) {
+                return false;
+            }
+        }
+        recovery.mountEnded(session.id());
+        LOG.log(
+                Level.INFO,
+                "removed session {0} of the mount {1}:{2} and released its locks, because {3}",
+                String.valueOf(session.id()),
+                session.address(),
+                session.mountPoint(),
+                evidence);
+        return true;
+    }
+
+    /** Ends the remaining waits for a host that is off, given its dotted IPv4 addresses. */
+    public void hostIsOff(Set<String> addresses) {
+        recovery.hostIsOff(addresses);
+        monitor.hostIsOff(addresses);
+    }
+}

@@ -1,0 +1,64 @@
+package org.mfsha.agent.admin.mounts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.mfsha.agent.control.Api;
+import org.mfsha.agent.control.Api.Mount;
+import org.mfsha.agent.control.Caller;
+import org.mfsha.agent.control.ControlServer;
+import org.mfsha.agent.control.Wire;
+import org.mfsha.agent.status.RecordJson;
+
+final class MountLedgerTest {
+    private final MountLedger running = MountLedger.empty("first").withCurrent(List.of(mount(1), mount(2)));
+
+    private static Mount mount(long session) {
+        return new Mount(-7, session, "10.0.0.1", "/mnt/mfs");
+    }
+
+    @Test
+    void restartOfTheAgentEndsNoMount() {
+        assertThat(running.inBoot("first").former()).isEmpty();
+    }
+
+    @Test
+    void rebootEndsAllMounts() {
+        assertThat(running.inBoot("second"))
+                .isEqualTo(new MountLedger("second", List.of(), List.of(mount(1), mount(2))));
+    }
+
+    @Test
+    void secondRebootKeepsTheMountsThatTheLeaderHasNotRemovedYet() {
+        MountLedger second = running.inBoot("second").retainFormer(List.of(mount(2))).withCurrent(List.of(mount(3)));
+
+        assertThat(second.inBoot("third").former()).containsExactlyInAnyOrder(mount(2), mount(3));
+    }
+
+    @Test
+    void runningMountThatGetsTheSessionOfAFormerOneHasNotEnded() {
+        assertThat(running.inBoot("second").withCurrent(List.of(mount(1))).former())
+                .containsExactly(mount(2));
+    }
+
+    @Test
+    void storedFormIsReadBackUnchanged() {
+        MountLedger ledger = running.inBoot("second").withCurrent(List.of(mount(3)));
+
+        assertThat(RecordJson.parse(MountLedger.class, RecordJson.toLine(ledger)))
+                .isEqualTo(ledger);
+    }
+
+    @Test
+    void requestWithTheLongestLedgerFitsIntoTheLimit() {
+        List<Mount> mounts = LongStream.range(0, 1_000)
+                .mapToObj(id -> new Mount(Long.MIN_VALUE, Integer.MAX_VALUE - id, "255.255.255.255", "\"".repeat(80)))
+                .toList();
+        var request = new Api.Mounts(running.withCurrent(mounts).inBoot("second").former());
+
+        assertThat(Wire.request(Api.REMOVE_MOUNTS, request, Caller.LOCAL))
+                .hasSizeLessThan(ControlServer.MAX_REQUEST_BYTES / 2);
+    }
+}

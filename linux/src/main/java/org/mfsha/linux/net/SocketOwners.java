@@ -1,0 +1,91 @@
+package org.mfsha.linux.net;
+
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.mfsha.linux.net.TcpConnections.Connection;
+
+/**
+ * Finds the processes that hold sockets (proc_pid_fd(5)). It sees only those of the caller's PID namespace, and needs
+ * CAP_SYS_PTRACE for those of other users. It never accesses their files, which may be on a file system that hangs.
+ * Thread-safe.
+ */
+public final class SocketOwners {
+    /** The kernel appends this to the path of a program that has been replaced (proc_pid_exe(5)). */
+    private static final String DELETED = " (deleted)";
+
+    private SocketOwners() {}
+
+    /**
+     * Returns the established IPv4 connections of this network namespace that certain programs have opened to a port.
+     *
+     * @param programs the names of their executable files, without a directory
+     */
+    public static Set<Connection> connectionsOf(Set<String> programs, int remotePort) throws IOException {
+        Map<String, Connection> sockets = new HashMap<>();
+        TcpConnections.establishedTo(remotePort, Listeners.MAX_SOCKETS)
+                .forEach((inode, connection) -> sockets.put(linkTarget(inode), connection));
+        Set<Connection> found = new HashSet<>();
+        if (!sockets.isEmpty()) {
+            try (DirectoryStream<Path> processes = processes()) {
+                for (Path process : processes) {
+                    if (programs.contains(programOf(process))) {
+                        heldBy(process, sockets.keySet())
+                                .forEach(held -> found.add(Objects.requireNonNull(sockets.get(held))));
+                    }
+                }
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
+            }
+        }
+        return found;
+    }
+
+    private static String programOf(Path process) {
+        String path = target(process.resolve("exe")).replace(DELETED, "");
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    /** Lists the directories of all processes. The caller must close the result. */
+    static DirectoryStream<Path> processes() throws IOException {
+        return Files.newDirectoryStream(Path.of("/proc"), "[0-9]*");
+    }
+
+    /** Returns the target of the link in /proc/PID/fd for the socket with this inode number. */
+    static String linkTarget(long inode) {
+        return "socket:[" + inode + "]";
+    }
+
+    /** Returns those of the sockets, given as {@link #linkTarget}, that a process has open. */
+    static List<String> heldBy(Path process, Set<String> sockets) {
+        List<String> held = new ArrayList<>();
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
+            for (Path descriptor : descriptors) {
+                String target = target(descriptor);
+                if (sockets.contains(target)) {
+                    held.add(target);
+                }
+            }
+        } catch (IOException | DirectoryIteratorException _) {
+            return List.copyOf(held); // The process has exited, or belongs to another user.
+        }
+        return List.copyOf(held);
+    }
+
+    private static String target(Path link) {
+        try {
+            return Files.readSymbolicLink(link).toString();
+        } catch (IOException _) {
+            return ""; // The descriptor has been closed, or the process has exited or belongs to another user.
+        }
+    }
+}
