@@ -16,7 +16,8 @@ public record MemberSet(List<Member> members) {
 
     /**
      * One member of the cluster.
-     * @param address the address at which other nodes reach the node; the core does not interpret it
+     * @param address the node's addresses at the time of this change, for nodes that do not know them yet; the core
+     *     does not interpret it
      * @param firstIncarnation agents ignore lower incarnations, which belong to an earlier node of this name; the core
      *     does not interpret it
      */

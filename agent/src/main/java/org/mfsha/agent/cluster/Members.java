@@ -30,8 +30,11 @@ import org.mfsha.core.NodeKind;
 
 /**
  * Tracks the current cluster membership. It comes from {@code mfsha.cfg} until a leader commits a different membership
- * with an epoch. From then on, the membership of the latest epoch that this node has accepted is authoritative, and the
- * file is updated to match. Thread-safe.
+ * with an epoch. From then on, the latest epoch that this node has accepted determines the names, kinds and priorities of
+ * the members, and the file is updated to match. Thread-safe.
+ *
+ * <p>The addresses always come from the file, so that a stopped cluster can be renumbered. A membership carries addresses
+ * only to tell the nodes about a change that {@code mfsha member} has made; see {@link #addressesOf}.
  */
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
@@ -52,7 +55,7 @@ public final class Members {
      */
     public Members(Config configured, MemberSet accepted) {
         this.memberSet = configured.cluster().isExternal() ? MemberSet.CONFIGURED : accepted;
-        this.config = withMembers(configured, memberSet);
+        this.config = withMembers(configured, memberSet, memberSet);
         updateConfigFile();
     }
 
@@ -77,14 +80,15 @@ public final class Members {
 
     /** Applies a reloaded configuration, but keeps the current membership. */
     public synchronized void reconfigure(Config reloaded) {
-        config = withMembers(reloaded, memberSet); // The membership in the file may be outdated.
+        config = withMembers(reloaded, memberSet, memberSet); // The membership in the file may be outdated.
     }
 
     /** Applies the membership of an epoch that this node has accepted. */
     public synchronized void onEpochAccepted(MemberSet accepted) {
         if (!accepted.equals(memberSet)) {
+            MemberSet previous = memberSet;
             memberSet = accepted;
-            config = withMembers(config, accepted);
+            config = withMembers(config, previous, accepted);
             if (isRemoved()) {
                 LOG.log(Level.INFO, "this node is not a member: it was removed, or is about to be added");
             } else {
@@ -115,13 +119,17 @@ public final class Members {
         return new MemberSet(result);
     }
 
-    private static Config withMembers(Config config, MemberSet memberSet) {
+    private static Config withMembers(Config config, MemberSet previous, MemberSet memberSet) {
         if (memberSet.equals(MemberSet.CONFIGURED)) {
             return config;
         }
         ClusterConfig old = config.cluster();
         Stream<Node> removedSelf = isMember(old.self(), memberSet) ? Stream.of() : Stream.of(old.self());
-        List<Node> nodes = Stream.concat(memberSet.members().stream().map(Members::node), removedSelf)
+        List<Node> nodes = Stream.concat(
+                        memberSet.members().stream()
+                                .map(member -> new Node(
+                                        member.id().name(), addressesOf(member, previous, old), member.kind())),
+                        removedSelf)
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
         // This node's primary address must match the configuration, and it must still have a replica or none. A remote
@@ -136,8 +144,25 @@ public final class Members {
         return config.withCluster(cluster, configValues(cluster));
     }
 
-    private static Node node(Member member) {
-        return new Node(member.id().name(), Addresses.parse(member.address()), member.kind());
+    /**
+     * Returns the configured addresses of a member, unless it is new or a command has changed them. The addresses in a
+     * membership may be from before a renumbering, so only their difference from the previous membership counts.
+     */
+    private static Addresses addressesOf(Member member, MemberSet previous, ClusterConfig configured) {
+        Addresses listed = Addresses.parse(member.address());
+        Optional<Addresses> known = configured
+                .node(member.id().name())
+                .filter(node -> node.kind().hasReplica() == member.kind().hasReplica())
+                .map(Node::addresses);
+        if (known.isEmpty()) {
+            return listed;
+        }
+        boolean hasChanged = previous.equals(MemberSet.CONFIGURED)
+                ? listed.primary().equals(known.get().primary()) // A command changes only the additional addresses.
+                : previous.members().stream()
+                        .noneMatch(earlier ->
+                                earlier.id().equals(member.id()) && earlier.address().equals(member.address()));
+        return hasChanged ? listed : known.get();
     }
 
     private static boolean isMember(Node node, MemberSet memberSet) {

@@ -122,7 +122,7 @@ public final class PauseTracker {
                 Optional.of(ProblemId.FAILURE_DURING_PAUSE.problem(
                         leader,
                         leader + " is unreachable. It may still be serving, so no node takes over until the pause ends",
-                        "start its agent, and run `mfsha resume` to end the pause immediately"));
+                        "restore its network; if its agent has stopped, start it, which ends the pause"));
             case PAUSED ->
                 notice.renewed()
                         ? Optional.empty()

@@ -211,7 +211,7 @@ final class AgentOperations {
                         Level.WARNING,
                         cluster.view().isPaused()
                                 ? "shutting down during a pause: mfsmaster stops too, and no node will take "
-                                        + "over; start this agent again, then run `mfsha resume` to end the pause"
+                                        + "over until this agent starts again"
                                 : "shutting down without a new leader: no standby could take over");
             }
         } catch (OperationException | InterruptedException e) {

@@ -229,12 +229,12 @@ final class ProblemCollector {
     }
 
     /**
-     * Returns the condition under which {@code mfsha pause} can be ended, as the end of a sentence. It includes
-     * starting the leader's agent if that is unreachable, because only that agent can end the pause.
+     * Returns the condition under which {@code mfsha pause} ends early, as the end of a sentence. Only the leader's agent
+     * can end it, and does so by itself when it restarts.
      */
     private static String howToResume(PauseStatus pause, List<NodeStatus> nodes) {
         boolean reachable = nodes.stream().anyMatch(node -> node.name().equals(pause.leader()) && node.reachable());
-        return (reachable ? "" : "the agent on " + pause.leader() + " is started and ") + "`mfsha resume` is run";
+        return reachable ? "`mfsha resume` is run" : "the agent on " + pause.leader() + " is started again";
     }
 
     /** A node that lacks entries keeps campaigning, in case a node that has them returns. */

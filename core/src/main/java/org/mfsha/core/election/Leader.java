@@ -69,6 +69,7 @@ final class Leader extends Role {
                 .ifPresent(_ -> renew());
         state.leadership.ifPresent(this::checkStageDeadline);
         state.resignationNotice.ifPresent(this::repeatAnnouncement);
+        context.pause.endAsFormerLeader();
     }
 
     private void checkStageDeadline(LeaderState leadership) {

@@ -135,12 +135,10 @@ final class PauseControl extends Role {
             resume(leadership.get());
             return;
         }
-        Optional<Long> former = formerEpoch();
-        if (former.isPresent()) {
-            endAsFormerLeader(former.get());
-            return;
-        }
-        context.reply(false, notLeaderMessage());
+        formerEpoch()
+                .ifPresentOrElse(
+                        epoch -> context.reply(true, "the pause of epoch " + epoch + " has ended"),
+                        () -> context.reply(false, notLeaderMessage()));
     }
 
     private void resume(LeaderState leadership) {
@@ -210,13 +208,20 @@ final class PauseControl extends Role {
 
     /**
      * Ends the pause of an epoch in which this node was the leader before its agent restarted. Its mfsmaster is no
-     * longer running, so the voters can be released.
+     * longer running, so the pause would only prolong the outage. The announcement is repeated until an election has
+     * begun, because each voter that starts later is paused again.
      */
-    private void endAsFormerLeader(long epoch) {
-        long serial = state.voter.pause().serial() + 1;
-        context.voter.release(new Pause(serial, 0, ""));
-        context.leader.announce(new PauseEnded(epoch, serial));
-        context.reply(true, "the pause of epoch " + epoch + " has ended");
+    void endAsFormerLeader() {
+        Optional<Long> epoch = formerEpoch();
+        if (epoch.isEmpty() || state.resignationNotice.isPresent()) {
+            return;
+        }
+        Pause known = state.voter.pause();
+        if (known.durationNanos() > 0) {
+            context.voter.release(new Pause(known.serial() + 1, 0, ""));
+            context.log("the pause has ended: its leader's agent was restarted");
+        }
+        context.leader.announce(new PauseEnded(epoch.get(), state.voter.pause().serial()));
     }
 
     private String notLeaderMessage() {

@@ -371,18 +371,26 @@ final class PauseTest {
     }
 
     @Test
-    void restartedLeaderDoesNotCampaignDuringPause() {
-        assertThat(restartedA().runFor(59_000).sent(Propose.class)).isEmpty();
+    void restartedLeaderEndsItsPauseAndCampaigns() {
+        ScriptedNode restarted = restartedA();
+
+        assertThat(restarted.sent(PauseEnded.class)).containsExactly(new PauseEnded(1, 2), new PauseEnded(1, 2));
+        assertThat(restarted.view().voterState().pause()).isEqualTo(new Pause(2, 0, ""));
+        assertThat(restarted.runFor(5_000).sent(Propose.class)).isNotEmpty();
     }
 
     @Test
-    void restartedLeaderCanEndItsPauseAndNotifiesAllVoters() {
-        ScriptedNode restarted = restartedA().on(new ResumeRequested());
-        assertThat(restarted.sent(PauseEnded.class))
-                .contains(new PauseEnded(1, 2))
-                .hasSize(2);
-        assertThat(restarted.view().voterState().pause()).isEqualTo(new Pause(2, 0, ""));
-        assertThat(restarted.runFor(300).sent(PauseEnded.class)).isNotEmpty();
+    void restartedLeaderStillNotifiesVotersThatStartMuchLaterAlsoAfterASecondRestart() {
+        var again = new ScriptedNode(A, restartedA().view().voterState()).on(new Event.LocalStatusChanged(hot(1, 200)));
+
+        assertThat(again.runFor(600_000).runFor(1_000).sent(PauseEnded.class)).contains(new PauseEnded(1, 2));
+    }
+
+    @Test
+    void restartedLeaderStopsNotifyingWhenAnElectionHasBegun() {
+        ScriptedNode restarted = new ScriptedNode(A, new VoterState(2, FIRST, new Pause(2, 0, "")));
+
+        assertThat(restarted.runFor(5_000).sent(PauseEnded.class)).isEmpty();
     }
 
     @Test

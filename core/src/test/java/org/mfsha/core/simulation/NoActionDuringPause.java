@@ -11,8 +11,8 @@ import org.mfsha.core.protocol.Message;
 import org.mfsha.core.simulation.SimStats.ClusterEvent;
 
 /**
- * Checks L2: from the time a pause takes effect until it expires or an operator ends it, no node takes over, and the
- * paused leader neither acts on its mfsmaster nor bumps its epoch, regardless of faults.
+ * Checks L2: from the time a pause takes effect until it expires, an operator ends it, or its leader's agent restarts,
+ * no node takes over, and the paused leader neither acts on its mfsmaster nor bumps its epoch, regardless of faults.
  */
 final class NoActionDuringPause implements Invariant {
     /**
@@ -38,15 +38,13 @@ final class NoActionDuringPause implements Invariant {
     @Override
     public void onEventHandled(SimNode node, Event event, List<Action> actions) {
         current = current.filter(pause -> time.now() < pause.until());
-        if (event instanceof Event.ResumeRequested && isAccepted(actions)) {
-            current.filter(pause -> pause.leader().equals(node.id())).ifPresent(pause -> {
-                stats.count(
-                        pause.incarnation() == node.incarnation()
-                                ? ClusterEvent.PAUSE_ENDED_EARLY
-                                : ClusterEvent.PAUSE_ENDED_BY_FORMER_LEADER);
+        current.filter(pause -> pause.leader().equals(node.id())).ifPresent(pause -> {
+            boolean wasRestarted = pause.incarnation() != node.incarnation();
+            if (wasRestarted || (event instanceof Event.ResumeRequested && isAccepted(actions))) {
+                stats.count(wasRestarted ? ClusterEvent.PAUSE_ENDED_BY_FORMER_LEADER : ClusterEvent.PAUSE_ENDED_EARLY);
                 current = Optional.empty();
-            });
-        }
+            }
+        });
         current.ifPresent(pause -> actions.forEach(action -> check(node, pause, action)));
         if (operator.everPaused()) {
             trackPause(node);

@@ -151,7 +151,7 @@ class PauseLabTest extends SharedClusterTests {
 
     @Tag("long")
     @Test
-    void resumeRequiresAgentOfPausedLeaderAndSucceedsAfterRestart() throws Exception {
+    void pauseOutlastsTheAgentOfItsLeaderUntilThatStartsAgain() throws Exception {
         pause(leader, LONG_PAUSE);
         cluster.lab().kill(leader, ProcessSelector.AGENT);
         awaitPause(standby, "voter-paused");
@@ -164,8 +164,21 @@ class PauseLabTest extends SharedClusterTests {
         Advice.ofRefusal(cluster, standby, "failover").mentions("`mfsha status`");
         Advice advice = Advice.forCluster(cluster, WITNESS, "paused");
         cluster.lab().start(advice.value("the agent on (\\S+) is started"));
-        awaitPause(leader, "voter-paused");
-        advice.follow(WITNESS, "resume");
+        assertThat(cluster.awaitLeaderAbove(epoch).epoch()).isGreaterThan(epoch);
+    }
+
+    @Tag("long")
+    @Test
+    void pausedClusterGetsALeaderAfterAllHostsHaveStoppedAlthoughTheVotersBootLast() throws Exception {
+        pause(leader, LONG_PAUSE);
+        cluster.lab().powerOff(leader, standby, WITNESS);
+
+        cluster.lab().powerOn(leader);
+        cluster.awaitLog(leader, "its leader's agent was restarted");
+        sleepForReactionTime();
+        cluster.lab().powerOn(standby);
+        cluster.lab().powerOn(WITNESS);
+
         assertThat(cluster.awaitLeaderAbove(epoch).epoch()).isGreaterThan(epoch);
     }
 }

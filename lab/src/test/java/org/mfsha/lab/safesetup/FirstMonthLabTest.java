@@ -23,7 +23,7 @@ import org.mfsha.lab.system.Await;
 
 /**
  * Follows the quick start on three hosts with all roles, and then the routine work and the faults of a first month. A
- * service on each host writes throughout. A power cut kills a machine's processes, but keeps its page cache.
+ * service on each host holds a lock, and writes throughout. A power cut kills a machine's processes, but keeps its page cache.
  */
 @Tag("long")
 @RequiresLab
@@ -40,6 +40,8 @@ class FirstMonthLabTest {
             echo 'mfsmount /mnt/mfs fuse _netdev 0 0' >/etc/fstab
             cat >/root/app <<'END'
             cd /mnt/mfs/app
+            exec 9>>$(hostname).lock
+            flock --nonblock 9 || { echo "$(hostname).lock is locked" >&2; exit 1; }
             while sleep 0.5; do
                 name=$(hostname)-$(date +%s%N)
                 echo $name | dd of=$name conv=fsync status=none
@@ -101,6 +103,7 @@ class FirstMonthLabTest {
         rebootLeaderWithoutStepDown();
         loseAndReplaceLeader();
         cutPowerAndBootTheOldDisk();
+        shutDownAndRenumber();
         leave();
     }
 
@@ -169,6 +172,9 @@ class FirstMonthLabTest {
         awaitWrites("m3");
         awaitStatus("m1", "(?s)appends-at-risk.*/app/m1.log \\(inode \\d+, open on m2\\)");
 
+        awaitStatus("m1", "(?s)absent-mount-holds-locks.*mfsha evict m2");
+        assertThat(shell("m1", "mfsha evict m2 --yes")).contains("/app/m2.lock");
+
         assertThat(shell("m1", "cat /var/lib/mfsha/peer-sessions")).containsPattern("m2 \\d{13}");
         hosts.awaitReboot("m2", REINSTALL);
         runner.acceptFindings("single-copy"); // The chunks of m2 are lost too.
@@ -202,6 +208,30 @@ class FirstMonthLabTest {
                 .allMatch(problem -> problem.id().equals("appends-at-risk"));
         shell("m1", "mfsha switchover");
         assertHealthy("a power cut");
+    }
+
+    /** The stored membership has the old addresses, and the pause would last for an hour. */
+    private void shutDownAndRenumber() throws Exception {
+        shell("m1", "mfsha member prefer m3");
+        List<CodeBlock> renumbering = OPERATIONS.section("Move the site to other addresses");
+        run(OPERATIONS, renumbering.get(0).steps(Hosts.TRIO));
+        run(OPERATIONS, OPERATIONS.section("Shut down the whole site").getFirst().steps(Hosts.TRIO));
+        run(OPERATIONS, renumbering.get(1).steps(Hosts.TRIO));
+        shell("m1", "mfsha pause");
+        onEveryHost("sed -i 's/10[.]77[.]0[.]/10.78.0./' /etc/hosts /etc/network/interfaces");
+        for (String name : Hosts.TRIO) {
+            hosts.machine(name).attempt("systemctl", "poweroff"); // The shutdown may kill the command.
+        }
+        for (String name : Hosts.TRIO) {
+            hosts.machine(name).awaitShutdown();
+        }
+
+        for (String name : Hosts.TRIO.reversed()) {
+            hosts.awaitReboot(name, "true");
+        }
+
+        assertHealthy("a shutdown and a renumbering");
+        assertThat(shell("m2", "cat /etc/mfs/mfsha.cfg")).contains("CANDIDATES = m3@10.78.0.13");
     }
 
     private void leave() throws Exception {

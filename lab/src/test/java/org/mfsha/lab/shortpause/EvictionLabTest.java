@@ -119,11 +119,7 @@ class EvictionLabTest extends LockedFilesTests {
                 Cluster.TIMEOUT,
                 () -> cluster.on(leader, "nft", "list", "table", "ip", "fault").output().matches("(?s).*packets [1-9].*"));
         cluster.lab().powerOff(leader);
-        cluster.awaitStatus(standby, "a new leader", status -> status.epoch() > epoch && status.leader().isPresent());
-        Await.until(
-                "the proxy to wait for the lock",
-                Cluster.TIMEOUT,
-                () -> cluster.log(cluster.leader().node()).contains("to end its write"));
+        cluster.awaitLog(cluster.awaitLeaderAbove(epoch).node(), "to end its write");
 
         evict(leader);
 

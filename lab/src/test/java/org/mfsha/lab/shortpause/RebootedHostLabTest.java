@@ -65,7 +65,7 @@ class RebootedHostLabTest extends LockedFilesTests {
         cluster.awaitProblem(leader, "absent-mount-holds-locks", standby);
 
         cluster.lab().kill(standby, ProcessSelector.AGENT);
-        cluster.awaitNotReady(leader, standby, "unreachable");
+        cluster.awaitProblem(leader, "node-unreachable", standby);
         cluster.lab().start(standby);
         assertThat(cluster.mfsha(standby, "status", "--wait")).returns(0, Commands.Result::exit);
 

@@ -37,7 +37,7 @@ public final class ResumeOperation implements RoutedOperation<Api.Empty, String>
     public String onUnreachable(NodeId node, String reason) throws OperationException {
         throw new OperationException("the pause belongs to " + node + ", whose agent did not respond (" + reason
                 + "). That node may still be serving, so no other node can end the pause. Start its "
-                + "agent and run `mfsha resume` again, or wait for the pause to expire"
+                + "agent, which ends the pause, or wait for the pause to expire"
                 + pauses.status()
                         .map(status -> "; it lasts " + status.formatExpiry())
                         .orElse(""));

@@ -26,6 +26,7 @@ import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
+import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
@@ -206,6 +207,48 @@ final class MemberOperationTest {
 
         assertThat(new ConfigReader().read(file).cluster()).isEqualTo(restarted.cluster());
         assertThat(restarted.problems()).isEmpty();
+    }
+
+    /** Edits the addresses of the other nodes while the agent is stopped, and starts it with a stored membership. */
+    private Members renumberAndRestart(MemberSet stored) throws Exception {
+        Files.writeString(file, configText().replace("127.0.0.2", "127.0.1.2").replace("127.0.0.3", "127.0.1.3"));
+        return new Members(new ConfigReader().read(file), stored);
+    }
+
+    private static MemberSet membersOf(String candidates) throws ConfigException {
+        return memberSet(ConfigReader.nodes(Map.of("CANDIDATES", candidates, "WITNESSES", "self@127.0.0.1")));
+    }
+
+    private static String candidatesOf(Members members) {
+        return members.cluster().candidates().toString();
+    }
+
+    @Test
+    void renumberedNodeTakesTheOrderFromItsMembershipAndTheAddressesFromItsFile() throws Exception {
+        Members restarted = renumberAndRestart(membersOf("m2@127.0.0.3, m1@127.0.0.2"));
+
+        assertThat(candidatesOf(restarted)).isEqualTo("[m2@127.0.1.3, m1@127.0.1.2]");
+        assertThat(configText()).contains("CANDIDATES = m2@127.0.1.3, m1@127.0.1.2");
+    }
+
+    @Test
+    void membershipFromBeforeARenumberingDoesNotRestoreTheOldAddresses() throws Exception {
+        Members missedTheFirstChange = renumberAndRestart(MemberSet.CONFIGURED);
+
+        missedTheFirstChange.onEpochAccepted(membersOf("m2@127.0.0.3, m1@127.0.0.2"));
+        assertThat(candidatesOf(missedTheFirstChange)).isEqualTo("[m2@127.0.1.3, m1@127.0.1.2]");
+        missedTheFirstChange.onEpochAccepted(membersOf("m1@127.0.0.2, m2@127.0.0.3"));
+        assertThat(candidatesOf(missedTheFirstChange)).isEqualTo("[m1@127.0.1.2, m2@127.0.1.3]");
+        Await.until("the last write of the file", () -> configText().contains("m1@127.0.1.2, m2@127.0.1.3"));
+    }
+
+    @Test
+    void addressesThatACommandHasChangedReplaceTheConfiguredOnes() throws Exception {
+        members.onEpochAccepted(membersOf("m1@127.0.0.2+127.0.5.2, m2@127.0.0.3"));
+        assertThat(candidatesOf(members)).isEqualTo("[m1@127.0.0.2+127.0.5.2, m2@127.0.0.3]");
+
+        members.onEpochAccepted(membersOf("m1@127.0.0.2+127.0.5.2, m2@127.0.0.7"));
+        Await.until("the new address in the file", () -> configText().contains("127.0.5.2, m2@127.0.0.7"));
     }
 
     @Test
