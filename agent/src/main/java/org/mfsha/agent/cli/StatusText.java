@@ -11,6 +11,7 @@ import org.mfsha.agent.status.FileSystemStatus;
 import org.mfsha.agent.status.LostChangeList;
 import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.Problem;
+import org.mfsha.agent.status.ProblemGroup;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.RecoveryRecord;
 import org.mfsha.agent.status.RecoveryStatus;
@@ -98,16 +99,25 @@ public final class StatusText {
         if (!status.problems().isEmpty()) {
             lines.add("");
             lines.add(style.title("Problems:"));
-            for (Problem problem : status.problems()) {
-                String mark = problem.id().severity() == Severity.CRITICAL ? style.error("CRITICAL") + " " : "";
-                lines.add("  - " + mark + "[" + problem.id().label() + "] " + problem.headline());
-                problem.detail().lines().forEach(line -> lines.add("    " + line));
-                if (!problem.remedy().isEmpty()) {
-                    lines.add("    -> " + problem.remedy());
-                }
-            }
+            ProblemGroup.of(status.problems()).forEach(group -> lines.addAll(problemLines(group)));
         }
         return lines;
+    }
+
+    private List<String> problemLines(ProblemGroup group) {
+        Problem cause = group.cause();
+        String mark = group.severity() == Severity.CRITICAL ? style.error("CRITICAL") + " " : "";
+        List<String> lines = new ArrayList<>(List.of("  - " + mark + withId(cause)));
+        cause.detail().lines().forEach(line -> lines.add("    " + line));
+        group.consequences().forEach(consequence -> lines.add("    as a result: " + withId(consequence)));
+        if (!cause.remedy().isEmpty()) {
+            lines.add("    -> " + cause.remedy());
+        }
+        return lines;
+    }
+
+    private static String withId(Problem problem) {
+        return "[" + problem.id().label() + "] " + problem.headline();
     }
 
     private List<String> lastTakeoverLines(Status status, TakeoverRecord takeover) {
@@ -116,13 +126,6 @@ public final class StatusText {
                 status.recovery().flatMap(RecoveryStatus::appends).or(takeover::appends);
         if (status.problems().stream().noneMatch(problem -> problem.id() == ProblemId.APPENDS_AT_RISK)) {
             appends.flatMap(AppendOutcome::fileWarning).ifPresent(warnings::add);
-        }
-        // When the absent mounts have been replaced or have expired, only the history names them.
-        if (status.fileSystem()
-                .flatMap(FileSystemStatus::mounts)
-                .filter(mounts -> mounts.unavailable().isEmpty())
-                .isEmpty()) {
-            appends.flatMap(AppendOutcome::absenceWarning).ifPresent(warnings::add);
         }
         List<String> lines =
                 new ArrayList<>(List.of("", "Last takeover: " + header(takeover), "  " + result(takeover)));
@@ -322,7 +325,8 @@ public final class StatusText {
                     + ", resolved creates: " + recovery.resolvedCreates());
         });
         addWarnings(takeover, lines);
-        lines.add("  " + TakeoverNotes.of(takeover).verdict() + (takeover.lost().isEmpty() ? "" : ":"));
+        lines.add("  " + TakeoverNotes.of(takeover).verdict()
+                + (takeover.lost().isEmpty() || takeover.hasAllAcked() ? "" : ":"));
         addLostChanges(takeover, lines);
         return lines;
     }
@@ -332,6 +336,9 @@ public final class StatusText {
     }
 
     private static void addLostChanges(TakeoverRecord takeover, List<String> lines) {
+        if (takeover.hasAllAcked() && takeover.lostCount() > 0) {
+            lines.add("  these changes were discarded before any client was told of them:");
+        }
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {
             lines.add("    and " + (takeover.lostCount() - takeover.lost().size())

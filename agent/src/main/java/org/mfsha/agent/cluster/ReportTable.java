@@ -136,9 +136,9 @@ public final class ReportTable {
     }
 
     /** Returns the problem to list for a reachable node that has no {@link #current} report. */
-    public synchronized Problem missing(String node) {
+    public synchronized Problem missing(String node, int agentPort) {
         return NodeReport.missing(node, slot(node).failure.orElse("its report has not arrived yet"))
-                .withRemedy("run `mfsha status` on " + node + ", and open its AGENT_PORT for TCP");
+                .withRemedy("run `mfsha status` on " + node + ", and check that its TCP port " + agentPort + " is open");
     }
 
     /**

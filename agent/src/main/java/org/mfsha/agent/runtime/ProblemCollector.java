@@ -27,11 +27,6 @@ import org.mfsha.core.replica.SynchronousStandbys;
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
-    private static final Problem NOT_SYNCHRONOUS = ProblemId.NOT_SYNCHRONOUS.problem(
-            Problem.CLUSTER,
-            "synchronous replication is inactive because no standby is in sync: if the "
-                    + "leader's host fails now, the most recent acknowledged changes will be lost",
-            "start or repair a standby, or wait until it has caught up. It needs the leader's AGENT_PORT for TCP");
     private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
             Problem.CLUSTER,
             "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",
@@ -40,13 +35,13 @@ final class ProblemCollector {
     private ProblemCollector() {}
 
     /** Returns the problems that follow from the states of the nodes. */
-    static List<Problem> ofNodes(List<NodeStatus> nodes) {
+    static List<Problem> ofNodes(List<NodeStatus> nodes, int agentPort) {
         List<Problem> problems = new ArrayList<>();
         Optional<String> leader = StatusCollector.leader(nodes);
         boolean isAlone = nodes.stream().filter(NodeStatus::reachable).count() == 1;
         for (NodeStatus node : nodes) {
             if (!node.reachable()) {
-                problems.add(unreachable(node.name(), isAlone));
+                problems.add(unreachable(node.name(), isAlone, agentPort));
             }
             addNodeProblems(node, leader.equals(Optional.of(node.name())), problems);
         }
@@ -59,9 +54,16 @@ final class ProblemCollector {
     }
 
     /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
-    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others) {
+    static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others, int agentPort) {
         boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);
-        return mode == SynchronousStandbys.Mode.STRICT && holdsReplies ? CLIENTS_BLOCKED : NOT_SYNCHRONOUS;
+        if (mode == SynchronousStandbys.Mode.STRICT && holdsReplies) {
+            return CLIENTS_BLOCKED;
+        }
+        return ProblemId.NOT_SYNCHRONOUS.problem(
+                Problem.CLUSTER,
+                "synchronous replication is inactive because no standby is in sync: if the "
+                        + "leader's host fails now, the most recent acknowledged changes will be lost",
+                "start or repair a standby, or wait until it has caught up. It needs the leader's TCP port " + agentPort);
     }
 
     /** Returns a problem for each of the peers, whose settings hash differs from this node's. */
@@ -109,10 +111,10 @@ final class ProblemCollector {
                 subject,
                 source + " is not a cluster node and sends messages without the cluster key (" + peer.count()
                         + " so far)",
-                "restrict access to AGENT_PORT to the cluster nodes");
+                "restrict access to port " + cluster.agentPort() + " to the cluster nodes");
     }
 
-    private static Problem unreachable(String node, boolean isAlone) {
+    private static Problem unreachable(String node, boolean isAlone, int agentPort) {
         String firstStep = isAlone
                 ? "no other node answers, so check this host's own network first with `ip -brief address`. The others"
                         + " may still be serving. Then "
@@ -121,8 +123,8 @@ final class ProblemCollector {
                 node,
                 node + " is not reachable",
                 firstStep + "ping "
-                        + node + ". If it answers, run `systemctl status mfsha` there, and check that AGENT_PORT is"
-                        + " open in all firewalls. Otherwise check its power and its network");
+                        + node + ". If it answers, run `systemctl status mfsha` there, and check that port " + agentPort
+                        + " is open in all firewalls. Otherwise check its power and its network");
     }
 
     private static void addNodeProblems(NodeStatus node, boolean isLeader, List<Problem> problems) {

@@ -167,7 +167,7 @@ final class StatusCollector {
                 .flatMap(NodeReport::notReady)
                 .filter(notReady -> notReady.id().equals(id))
                 .map(NodeReport.NotReady::message)
-                .orElse(id.isEmpty() ? "" : id + " (see `mfsha status` on " + peer.name() + ")");
+                .orElse(id.isEmpty() ? "" : "the reason is unknown here, and `mfsha status` on " + peer.name() + " shows it");
         return new HeartbeatBuilder.State(seen.status(), reason);
     }
 
@@ -252,12 +252,12 @@ final class StatusCollector {
             List<NodeStatus> nodes,
             Optional<PauseStatus> pause,
             Optional<SynchronousStatus> synchronous) {
-        List<Problem> all = new ArrayList<>(ProblemCollector.ofNodes(nodes));
+        List<Problem> all = new ArrayList<>(ProblemCollector.ofNodes(nodes, agentPort()));
         all.addAll(detected);
         boolean noSynchronousStandby =
                 synchronous.filter(status -> status.standbys().isEmpty()).isPresent();
         if (noSynchronousStandby && pause.isEmpty()) { // Synchronous replication is not guaranteed during a pause.
-            all.add(ProblemCollector.withoutSynchronousStandby(mode(leader(nodes)), all));
+            all.add(ProblemCollector.withoutSynchronousStandby(mode(leader(nodes)), all, agentPort()));
         }
         if (all.stream().noneMatch(StatusCollector::explainsSilence)) {
             pause.ifPresent(current -> all.addAll(silenceOf(current.leader(), nodes)));
@@ -277,8 +277,12 @@ final class StatusCollector {
         return health.degradationsOf(leader).stream()
                 .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
                 .map(found -> found.withRemedy("check the host and the firewall of " + leader
-                        + ", or run `mfsha resume` once its agent is reachable"))
+                        + ". A restart of its agent ends the pause"))
                 .toList();
+    }
+
+    private int agentPort() {
+        return members.cluster().agentPort();
     }
 
     private boolean isSelf(String node) {
@@ -290,7 +294,7 @@ final class StatusCollector {
         String name = node.name();
         Optional<NodeReport> report = health.reports().current(name, node.role() == Role.LEADER, BootClock.nanos());
         if (report.isEmpty()) {
-            return List.of(health.reports().missing(name));
+            return List.of(health.reports().missing(name, agentPort()));
         }
         return report.get().problems().stream()
                 .filter(found -> isNews(name, found))

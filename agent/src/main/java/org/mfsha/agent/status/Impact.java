@@ -5,10 +5,10 @@ package org.mfsha.agent.status;
  * rules wait.
  */
 public enum Impact {
+    /** Data has been lost or damaged, or can be. */
+    DATA_AT_RISK(Severity.CRITICAL),
     /** Clients are not served. */
     OUTAGE(Severity.CRITICAL),
-    /** Data can be lost or damaged. */
-    DATA_AT_RISK(Severity.CRITICAL),
     /** The service may not survive the next failure. This is normal while a node reboots. */
     NO_FAILOVER(Severity.CRITICAL),
     /** The cluster works, but not as well as it could. */

@@ -35,9 +35,13 @@ public record TakeoverNotes(
                 || (takeover.lostCount() > 0 && !takeover.hasAllAcked())
                 || takeover.warning().isPresent()
                 || takeover.reverted().filter(RevertedChunks::mayLackWrites).isPresent()
-                || takeover.recovery().flatMap(RecoveryRecord::proxyFailure).isPresent()
-                || takeover.appends().flatMap(AppendOutcome::fileWarning).isPresent();
+                || mayLackAppends(takeover);
         return new TakeoverNotes(takeover.epoch(), verdictOf(takeover), mayHaveLoss, warningsOf(takeover), gap);
+    }
+
+    private static boolean mayLackAppends(TakeoverRecord takeover) {
+        return takeover.recovery().flatMap(RecoveryRecord::proxyFailure).isPresent()
+                || takeover.appends().flatMap(AppendOutcome::fileWarning).isPresent();
     }
 
     private static Optional<String> gap(TakeoverRecord earlier, TakeoverRecord later) {
@@ -66,12 +70,9 @@ public record TakeoverNotes(
             return "data may be at RISK";
         }
         if (takeover.hasAllAcked()) {
-            boolean appendsPreserved =
-                    takeover.appends().filter(AppendOutcome::preserved).isPresent();
-            return (appendsPreserved
-                            ? "no acknowledged change was lost"
-                            : "the metadata is complete, but appends are unverified")
-                    + (count == 0 ? "" : "; " + count + " unacknowledged changes were lost");
+            return mayLackAppends(takeover)
+                    ? "the metadata is complete, but appends may be LOST"
+                    : "no acknowledged change was lost";
         }
         if (count > 0) {
             return (takeover.reason().equals(TakeoverRecord.COLD_START) ? "at least " : "") + count

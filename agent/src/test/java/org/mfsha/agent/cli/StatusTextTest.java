@@ -94,15 +94,14 @@ final class StatusTextTest {
     }
 
     @Test
-    void mountThatMissedATakeoverStaysOnlyInTheHistoryOnceItIsReplaced() {
+    void mountThatMissedATakeoverIsAWarningOnlyInTheHistory() {
         var appends = new AppendOutcome(false, 0, List.of(), List.of(3L), Optional.of("web1:/mnt/mfs"));
         var recovery = RecoveryRecord.of(StatusExamples.recovered(Optional.empty(), Optional.of(appends)));
         TakeoverRecord last = takeover(2, "m1", "m2").withRecovery(Optional.of(recovery));
         String warning = "web1:/mnt/mfs did not reconnect";
 
         assertThat(StatusText.render(with(absent(1), COMPLETE).withLastTakeover(Optional.of(last))))
-                .contains(warning);
-        assertThat(StatusText.render(with(CONNECTED, COMPLETE).withLastTakeover(Optional.of(last))))
+                .contains("1 absent")
                 .doesNotContain(warning);
         assertThat(StatusText.renderHistory(List.of(last), false)).contains(warning);
     }

@@ -39,7 +39,7 @@ final class ReportTableTest {
 
         assertThat(table.onAnnounced("m1", 3, LATER)).isTrue();
         assertThat(table.current("m1", false, LATER)).isEmpty();
-        assertThat(table.missing("m1").message()).contains("timed out");
+        assertThat(table.missing("m1", 9430).message()).contains("timed out");
     }
 
     @Test

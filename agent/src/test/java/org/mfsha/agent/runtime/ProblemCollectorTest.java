@@ -59,13 +59,13 @@ final class ProblemCollectorTest {
 
     @Test
     void healthyClusterHasNoProblems() {
-        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), witness("c"))))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), witness("c")), 9430))
                 .isEmpty();
     }
 
     @Test
     void reportsUnreachableNode() {
-        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), unreachable("c"))))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), standby("b"), unreachable("c")), 9430))
                 .singleElement()
                 .asString()
                 .contains("c is not reachable");
@@ -75,7 +75,7 @@ final class ProblemCollectorTest {
     void reportsWhyStandbyIsNotReady() {
         NodeStatus cold = node("b", "rebuilding", true, false, Optional.of("loading metadata"), 5, 0, 0);
 
-        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), cold)))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), cold), 9430))
                 .filteredOn(problem -> problem.id() == ProblemId.STANDBY_NOT_READY)
                 .map(Problem::headline)
                 .containsExactly("b is not a hot standby: loading metadata");
@@ -85,7 +85,7 @@ final class ProblemCollectorTest {
     void remedyForAStandbyFollowsFromTheIdOfItsReason() {
         assertThat(Stream.of("ports-in-use", "reason-of-a-future-release")
                         .map(id -> node("b", "standby", true, false, Optional.of(id), 5, 0, 0))
-                        .flatMap(cold -> ProblemCollector.ofNodes(List.of(leader("a"), cold)).stream())
+                        .flatMap(cold -> ProblemCollector.ofNodes(List.of(leader("a"), cold), 9430).stream())
                         .map(Problem::remedy))
                 .containsExactly(
                         "find the other process with `ss -ltnp` on b",
@@ -113,7 +113,7 @@ final class ProblemCollectorTest {
         assertThat(ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster()))
                 .singleElement()
                 .asString()
-                .contains("is not a cluster node", "restrict access to AGENT_PORT to the cluster nodes")
+                .contains("is not a cluster node", "restrict access to port 9430 to the cluster nodes")
                 .doesNotContain("copy");
     }
 
@@ -132,7 +132,7 @@ final class ProblemCollectorTest {
         var slow = ProblemId.SLOW_DISK.problem("w", "its disk is slow", "");
         var witness = StatusExamples.node("w", NodeKind.WITNESS, Role.WITNESS, false, true, List.of(slow));
 
-        assertThat(ProblemCollector.ofNodes(List.of(witness))).containsExactly(slow);
+        assertThat(ProblemCollector.ofNodes(List.of(witness), 9430)).containsExactly(slow);
     }
 
     @ParameterizedTest
@@ -141,14 +141,14 @@ final class ProblemCollectorTest {
         var unreachable = ProblemId.VIRTUAL_IP_UNREACHABLE.problem("a", "", "");
         var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
-        assertThat(ProblemCollector.ofNodes(List.of(node))).map(Problem::id).containsExactly(expected);
+        assertThat(ProblemCollector.ofNodes(List.of(node), 9430)).map(Problem::id).containsExactly(expected);
     }
 
     @Test
     void reportsLagOfStandbyThatIsFarBehind() {
         NodeStatus slow = node("b", "standby", true, true, Optional.empty(), 5, 10_001, 0);
 
-        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), slow)))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), slow), 9430))
                 .singleElement()
                 .returns(ProblemId.REPLICATION_LAG, Problem::id)
                 .returns("b", Problem::subject)

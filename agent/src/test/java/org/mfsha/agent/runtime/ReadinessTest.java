@@ -149,9 +149,9 @@ final class ReadinessTest {
         var strict = SynchronousStandbys.Mode.STRICT;
         List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.local("", ""));
 
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of()).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of(), 9430).id())
                 .isEqualTo(ProblemId.CLIENTS_BLOCKED);
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed, 9430).id())
                 .isEqualTo(ProblemId.NOT_SYNCHRONOUS);
     }
 

@@ -187,8 +187,8 @@ final class StatusTest {
     @Test
     void rendersTakeoverThatLostNoAcknowledgedChange() {
         var lossless = TakeoverRecords.of(5, "m2", Optional.of("m1"), "lease-lost", true);
-        assertThat(StatusText.render(lossless)).contains("the metadata is complete, but appends are unverified");
-        assertThat(renderWith(lossless, new AppendOutcome(true, 0, List.of(), List.of(), Optional.empty())))
+        assertThat(StatusText.render(lossless)).contains("no acknowledged change was lost");
+        assertThat(renderWith(lossless, new AppendOutcome(false, 0, List.of(), List.of(), Optional.empty())))
                 .contains("no acknowledged change was lost");
         assertThat(renderWith(
                         lossless,
@@ -196,7 +196,7 @@ final class StatusTest {
                 .contains("may be missing: inode 5 (10.0.0.7) and 1 more", "sessions [7] did not reconnect")
                 .doesNotContain("no acknowledged change was lost");
         assertThat(StatusText.render(lossless.withLost(List.of("CREATE /a/b"), 1)))
-                .contains("1 unacknowledged changes were lost:\n    CREATE /a/b");
+                .contains("no acknowledged change was lost\n", "before any client was told of them:\n    CREATE /a/b");
     }
 
     @Test

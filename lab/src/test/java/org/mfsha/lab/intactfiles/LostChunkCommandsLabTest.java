@@ -241,7 +241,7 @@ class LostChunkCommandsLabTest {
             cluster.lab().switchover(Optional.empty());
 
             operations.assertNothingLost("before", "during");
-            assertThat(cluster.mfsha(standby, "status").output()).containsPattern("no acknowledged change|is complete");
+            assertThat(cluster.mfsha(standby, "status").output()).contains("no acknowledged change");
             assertThat(new ChunkCopies(cluster.lab()).countOrVersionMismatches(2))
                     .isEmpty();
             // The former leader replays the takeover entries, and must arrive at the same metadata.

@@ -70,7 +70,7 @@ class SmallSiteLabTest {
                 assertThat(site.read(directory, IMAGES)).containsOnly(2L);
                 assertThat(StoredChunk.findDefects(cluster.lab(), List.of(directory), Cluster.TIMEOUT))
                         .isEmpty();
-                assertThat(before).contains("Redundant:  NO", "CRITICAL [chunks-endangered]");
+                assertThat(before).contains("Redundant:  NO", "CRITICAL", "[chunks-endangered]");
                 assertThat(during).contains("wait for the chunkservers on " + leader);
                 cluster.awaitNoProblem(cluster.leader().node(), "chunks-missing");
             }
@@ -228,7 +228,8 @@ class SmallSiteLabTest {
             });
 
             assertThat(before).contains("can lose any one host");
-            assertThat(cluster.mfsha(leader, "status").output()).contains("Redundant:  NO", "CRITICAL [no-spare-vote]");
+            assertThat(cluster.mfsha(leader, "status").output())
+                    .contains("Redundant:  NO", "CRITICAL [node-unreachable]", "as a result: [no-spare-vote]");
             assertThat(cluster.mfsha(leader, "doctor").output()).contains("[no-spare-vote]");
             assertThat(cluster.on(leader, "curl", "-si", redundancyCheck(cluster, leader))
                             .output())

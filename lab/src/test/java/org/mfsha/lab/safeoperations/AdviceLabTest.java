@@ -16,6 +16,7 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.Advice;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
+import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
@@ -45,6 +46,24 @@ class AdviceLabTest extends SharedClusterTests {
 
     private void assertStandbyTakesOver() throws Exception {
         assertThat(cluster.awaitLeaderAbove(epoch).node()).isEqualTo(standby);
+    }
+
+    @Test
+    void standbyWhoseAgentPortIsBlockedDoesNotBlameTheLeader() throws Exception {
+        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
+                + " add rule ip fault in meta l4proto { tcp, udp } th dport 9430 drop";
+        assertThat(cluster.on(standby, "nft", rules).exit()).isZero();
+        cluster.awaitProblem(standby, "node-unreachable", leader, "port 9430");
+
+        // The standby probes the virtual IP every three seconds, and reports no result that is harmless.
+        AgentStatus last = Await.lastValue(
+                Duration.ofSeconds(8),
+                () -> cluster.lab().agent(standby).status(),
+                status -> status.isNotReady(standby, "address-conflict"));
+
+        assertThat(last.isNotReady(standby, "address-conflict")).isFalse();
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("mfsha leave", "without an agent");
+        assertThat(cluster.mfsha(leader, "status").output()).contains("9430").doesNotContain("address-conflict");
     }
 
     @Test

@@ -67,9 +67,10 @@ final class GuideTest {
     }
 
     @Test
-    void everySeparateBlockIsInASectionThatTheLabTestNames() throws Exception {
-        String test = Files.readString(Path.of(
-                System.getProperty("mfsha.root"), "lab/src/test/java/org/mfsha/lab/safesetup/GuideLabTest.java"));
+    void everySeparateBlockIsInASectionThatALabTestNames() throws Exception {
+        Path sources = Path.of(System.getProperty("mfsha.root"), "lab/src/test/java/org/mfsha/lab/safesetup");
+        String test = Files.readString(sources.resolve("GuideLabTest.java"))
+                + Files.readString(sources.resolve("FirstMonthLabTest.java"));
         assertThat(GuideLabTest.GUIDE.stream()
                         .flatMap(document -> document.blocks().stream())
                         .filter(CodeBlock::isSeparate))

@@ -76,7 +76,8 @@ class LostClientLabTest extends RecoveryTests {
         System.out.println("an append after " + event + " took " + Duration.ofNanos(System.nanoTime() - start));
         log.force(true);
         awaitRecovery();
-        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("appends-at-risk", "did not reconnect");
+        assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("appends-at-risk");
+        assertThat(cluster.mfsha(standby, "history").output()).doesNotContain("did not reconnect");
     }
 
     /** An automounter does this all the time. The changelog does not show that such a mount has been unmounted. */

@@ -115,9 +115,9 @@ public record VersionsCheck(
                         + ", which is already running on " + upgraded,
                 "once an upgraded node has become the leader, older versions may be unable to read its metadata",
                 remaining
-                        .map(others -> "install " + version + " on " + others + " next")
-                        .orElse("run `mfsha switchover " + upgraded.split(",", 2)[0] + "`, then install " + version
-                                + " on " + leaderName)));
+                        .map(others -> "next, " + install(version, others))
+                        .orElse("run `mfsha switchover " + upgraded.split(",", 2)[0] + "`, then "
+                                + install(version, leaderName))));
     }
 
     /**
@@ -130,7 +130,13 @@ public record VersionsCheck(
                         Problem.CLUSTER,
                         "MooseFS on " + older + " is older than version " + newest + " on the leader",
                         "it has the same metadata format, so it can take over unless it rejects a changelog entry",
-                        "install " + newest + " on " + older));
+                        install(newest, older)));
+    }
+
+    /** The status knows only the running versions. A process keeps its old version for a while after an installation. */
+    private static String install(MooseVersion version, String nodes) {
+        return "install " + version + " on " + nodes + " unless `mfsmaster -v` already shows it there."
+                + " Each agent loads it by itself";
     }
 
     private boolean canLoad(MooseVersion reader, MooseVersion writer) {

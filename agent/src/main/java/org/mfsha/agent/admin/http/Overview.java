@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.mfsha.agent.status.ProblemGroup;
 import org.mfsha.agent.status.ProgramVersion;
 import org.mfsha.agent.status.TakeoverNotes;
 import org.mfsha.agent.status.TakeoverRecord;
@@ -28,6 +29,7 @@ record Overview(StatusHistory statusHistory, long leaseDurationMillis, Map<Strin
     Map<String, Object> toMap(Snapshot snapshot, long after) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("status", snapshot.status());
+        map.put("problemGroups", ProblemGroup.of(snapshot.status().problems()));
         map.put("leaseDurationMillis", leaseDurationMillis);
         map.put("current", toMap(StatusHistory.DataPoint.of(snapshot)));
         map.put(

@@ -50,7 +50,7 @@ final class ElectionChecks implements ProblemSource {
                     found.add(ProblemId.NODE_UNREACHABLE.problem(
                             peer.name(),
                             self + " receives no messages from " + peer.name() + ", whose vote it may need",
-                            "open AGENT_PORT between them"));
+                            "open port " + cluster.agentPort() + " between them"));
                 }
             }
         }

@@ -312,16 +312,18 @@ public final class VirtualIpMonitor {
                                 .filter(host -> nodeWith(host).isEmpty())
                                 .map(host -> "the virtual IP " + claimed.cidr() + " is in use by " + host
                                         + (hasUnknownCandidate()
-                                                ? ", which may be a candidate whose agent has not "
-                                                        + "responded yet: start all agents; if `mfsha status` "
-                                                        + "on another node omits this one, run `mfsha "
-                                                        + "leave` here"
+                                                ? ", which may be a candidate whose agent has not responded yet:"
+                                                        + " start all agents, and check that port "
+                                                        + members.cluster().agentPort()
+                                                        + " is open; only if `mfsha status` on another node"
+                                                        + " omits this one, run `mfsha leave` here"
                                                 : ", which is not a node of this cluster: "
                                                         + "remove the address from that host")));
         Reason.ADDRESS_CONFLICT.addTo(
                 found,
                 plainMasterNode
-                        .filter(this::isSilentWithoutLeader)
+                        // A node that hears no other one cannot tell a plain mfsmaster from a healthy leader.
+                        .filter(node -> !peers.reachable().isEmpty() && isSilentWithoutLeader(node))
                         .map(node -> "an mfsmaster without an agent serves at the virtual IP on " + node
                                 + ": if that node has left the cluster, run `mfsha leave` on all other nodes;"
                                 + " otherwise start its agent"));

@@ -207,7 +207,7 @@ function render(baseUrl) {
   renderNotice(baseUrl === "" ? "" : "The agent that served this page is not responding. Until it responds again, "
     + "the page shows the status reported by " + status.node + ".");
   renderRecovery(status.recovery);
-  renderProblems(status.problems);
+  renderProblems(latest.problemGroups);
   renderCluster(status);
   renderFileSystem(status);
   renderCharts(latest);
@@ -286,14 +286,20 @@ function recoveryOutcome(recovery) {
     + (recovery.proxiedClientsTotal === undefined ? "." : ", " + formatCount(recovery.proxiedClientsTotal, "client") + " proxied.");
 }
 
-function renderProblems(problems) {
-  $("#problems").hidden = !problems.length;
-  updateChildren($("#problems ul"), problems, all => all.map(problem => {
-    const { id, severity, subject, summary = problem.message, detail, remedy } = problem;
-    const named = !subject || subject === "cluster" || summary.split(/[ :,]/).includes(subject);
-    return element("li", {}, element("b", { className: severity ?? "" }, id),
-      " ", ...withCommands(toSentence(named ? summary : subject + ": " + summary)),
-      ...[detail, remedy].filter(Boolean).map(text => element("p", {}, ...withCommands(toSentence(text)))));
+function problemHeadline({ subject, summary }) {
+  const named = !subject || subject === "cluster" || summary.split(/[ :,]/).includes(subject);
+  return named ? summary : subject + ": " + summary;
+}
+
+function renderProblems(groups) {
+  $("#problems").hidden = !groups.length;
+  updateChildren($("#problems ul"), groups, all => all.map(({ cause, consequences }) => {
+    const critical = [cause, ...consequences].some(problem => problem.severity === "critical");
+    const effects = consequences.map(problem => "as a result (" + problem.id + "): " + problemHeadline(problem));
+    return element("li", {}, element("b", { className: critical ? "critical" : cause.severity }, cause.id),
+      " ", ...withCommands(toSentence(problemHeadline(cause))),
+      ...[cause.detail, ...effects, cause.remedy].filter(Boolean)
+        .map(text => element("p", {}, ...withCommands(toSentence(text)))));
   }));
 }
 

@@ -74,17 +74,19 @@ final class MooseFsChecksTest {
                     Optional.of("m1"), versions, versions, Map.of(patched, "0000abcd", NEW, "0000abcd")));
 
             assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-            assertThat(finding.remedy()).isEqualTo("install 4.59.2 on m2");
+            assertThat(finding.remedy()).startsWith("install 4.59.2 on m2 unless");
         }
 
         @Test
         void suggestsUpgradingRemainingStandbysAndThenSwitchover() {
             assertThat(onlyFinding(running(Map.of("m1", OLD, "m2", NEW, "m3", OLD)))
                             .remedy())
-                    .isEqualTo("install 4.57.5 on m3 next");
+                    .asString()
+                    .startsWith("next, install 4.57.5 on m3 unless");
             assertThat(onlyFinding(running(Map.of("m1", OLD, "m2", NEW, "m3", NEW)))
                             .remedy())
-                    .isEqualTo("run `mfsha switchover m2`, then install 4.57.5 on m1");
+                    .asString()
+                    .startsWith("run `mfsha switchover m2`, then install 4.57.5 on m1 unless");
         }
 
         @Test

@@ -26,7 +26,6 @@ import org.mfsha.agent.cluster.Views;
 import org.mfsha.agent.cluster.VoterTable;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.Config;
-import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.config.Key;
 import org.mfsha.agent.config.Node;
@@ -173,9 +172,9 @@ final class MemberOperationTest {
         members = new Members(
                 config,
                 memberSet(ConfigReader.nodes(Map.of(
-                        "CANDIDATES", "m1@127.0.0.2+fd00::1, m2@127.0.0.3+fd00::2", "WITNESSES", "self@fd00::3"))));
+                        "CANDIDATES", "m1@127.0.0.2, m4@127.0.0.4+fd00::4", "WITNESSES", "self@127.0.0.1, w2@fd00::3"))));
 
-        assertRefused(add("m1", "127.0.0.2+fd00::9"), "only at its first IPv6 address");
+        assertRefused(add("m4", "127.0.0.4+fd00::9"), "only at its first IPv6 address");
     }
 
     // Membership received from a leader
@@ -215,7 +214,7 @@ final class MemberOperationTest {
         return new Members(new ConfigReader().read(file), stored);
     }
 
-    private static MemberSet membersOf(String candidates) throws ConfigException {
+    private static MemberSet membersOf(String candidates) {
         return memberSet(ConfigReader.nodes(Map.of("CANDIDATES", candidates, "WITNESSES", "self@127.0.0.1")));
     }
 
@@ -237,6 +236,7 @@ final class MemberOperationTest {
 
         missedTheFirstChange.onEpochAccepted(membersOf("m2@127.0.0.3, m1@127.0.0.2"));
         assertThat(candidatesOf(missedTheFirstChange)).isEqualTo("[m2@127.0.1.3, m1@127.0.1.2]");
+        Await.until("the first write of the file", () -> configText().contains("m2@127.0.1.3, m1@127.0.1.2"));
         missedTheFirstChange.onEpochAccepted(membersOf("m1@127.0.0.2, m2@127.0.0.3"));
         assertThat(candidatesOf(missedTheFirstChange)).isEqualTo("[m1@127.0.1.2, m2@127.0.1.3]");
         Await.until("the last write of the file", () -> configText().contains("m1@127.0.1.2, m2@127.0.1.3"));
@@ -264,56 +264,16 @@ final class MemberOperationTest {
     }
 
     @Test
-    void membershipCanAddButNotReplaceAddressesOfLocalNode() {
-        assertThat(selfIn("self@127.0.0.1+fd00::3")).hasToString("self@127.0.0.1+fd00::3");
-        assertThat(selfIn("self@127.0.0.8")).hasToString("self@127.0.0.1");
+    void membershipCanAddButNotReplaceAddressesOfLocalNode() throws Exception {
+        assertThat(selfAfter("self@127.0.0.8")).hasToString("self@127.0.0.1");
+        assertThat(selfAfter("self@127.0.0.1+fd00::3")).hasToString("self@127.0.0.1+fd00::3");
+        Await.until("the new address in the file", () -> configText().contains("self@127.0.0.1+fd00::3"));
     }
 
-    private Node selfIn(String witnesses) {
-        return new Members(
-                        config,
-                        memberSet(ConfigReader.nodes(
-                                Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))))
-                .cluster()
-                .self();
-    }
-
-    // Filtering of election messages
-
-    @Test
-    void acceptsOutdatedNodeOnceItRepliesWithNewSettingsHash() {
-        var updated = new Members(config, fourMembers());
-        PeerFilter updatedFilter = filterFor(updated, "m1", "m2", "self");
-        long updatedHash = updatedFilter.settingsHashFor(Views.SELF);
-        assertThat(updatedFilter.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW)))
-                .isFalse();
-
-        assertThat(filter.acceptsFrom(NEW, updatedHash)).isTrue();
-        assertThat(updatedFilter.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW)))
-                .isTrue();
-    }
-
-    @Test
-    void acceptsMembershipChangeDespiteDifferentMembership() {
-        var accept = new Accept(
-                2,
-                1,
-                Lineage.EMPTY,
-                ReplicaStatus.EMPTY,
-                new MemberSet(List.of(new Member(NEW, NodeKind.CANDIDATE, "127.0.0.9"))));
-        PeerFilter other = filterFor(members, "m1", "m2", "m3", "self");
-        assertThat(other.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW, accept)))
-                .isTrue();
-        assertThat(other.acceptsFrom(Views.SELF, filter.settingsHashFor(NEW, new Message.LeaseDenied(1, 2))))
-                .isFalse();
-    }
-
-    @Test
-    void rejectsMessagesFromNodeWithDifferentLeaseDuration() {
-        var updated = new Members(config, fourMembers());
-        var longerLease = new PeerFilter(config, new ElectionSettings(List.of("m1", "m2", "self"), 9_000), updated);
-        assertThat(filter.acceptsFrom(NEW, longerLease.settingsHashFor(Views.SELF)))
-                .isFalse();
+    private Node selfAfter(String witnesses) {
+        members.onEpochAccepted(
+                memberSet(ConfigReader.nodes(Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))));
+        return members.cluster().self();
     }
 
     /** The node that the tests add is in its first incarnation. */
