@@ -9,7 +9,7 @@ RECORD = {
     "cell": str,
     "kind": {
         "stall", "demo", "overhead", "sizes", "losses", "registration", "converged", "protection", "retry-errors",
-        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading", "late",
+        "site", "fault", "applications", "large", "limit", "delayed-overhead", "reading", "late", "dead-host",
     },
     "series": int, "trial": int, "planned": int,
     "commit": str, "product": str, "machine": {"processors": str}, "versions": dict, "parameters": dict,
@@ -26,6 +26,10 @@ LARGE = {"all_back_ms": int, "slowest_ms": {str: int}, "incidents": list}
 READS = {"reads": int, "corrected": int, "lasting": int}
 RESULTS = {
     "late": {"control": {str: READS}, "cuts": {str: [{**READS, "cut_seconds": int, "wait_ms": int}]}},
+    "dead-host": {
+        "online_ms": int, "started_after_reboot": int,
+        "command_ms": int, "started_after_eviction": int, "services_ms": int, "write_ms": int,
+    },
     "large": {"plain": LARGE, "mfsha": LARGE},
     "limit": LARGE,
     "delayed-overhead": {"loads": [LOAD]},

@@ -160,6 +160,25 @@ def late_mounts(data):
     return table(["cluster", "cut", "reads", "stale for a moment", "still stale after 2 s", "wait, seconds"], rows)
 
 
+def dead_host(data):
+    def started(cell, name):
+        return f"{sum(cell.values(name))} of {3 * len(cell.values(name))}"
+
+    def time(cell, name):
+        return f"{seconds(median(cell.values(name)))} ({seconds(max(cell.values(name)))})"
+
+    plain, mfsha = data.cell("dead-host-plain"), data.cell("dead-host-mfsha")
+    rows = [
+        ["services that start after the reboot", *(started(cell, "started_after_reboot") for cell in (plain, mfsha))],
+        ["seconds from a known leader until they may start", "-", time(mfsha, "online_ms")],
+        ["services that start elsewhere after the eviction", *(started(cell, "started_after_eviction") for cell in (plain, mfsha))],
+        ["seconds until the locks are released", *(time(cell, "command_ms") for cell in (plain, mfsha))],
+        ["seconds until all three services run", *(time(cell, "services_ms") for cell in (plain, mfsha))],
+        ["seconds until the busy file is read and written", *(time(cell, "write_ms") for cell in (plain, mfsha))],
+    ]
+    return table(["", "plain MooseFS", "mfsha"], rows)
+
+
 def wrong_reads(data):
     """Adds up the runs of `make wrong-reads`, which are stored as wrong-reads/COMMIT/takeovers-SEED.jsonl."""
     groups = {}
@@ -378,7 +397,7 @@ SECTIONS = {
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
     "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
-    "handover": handover, "late mounts": late_mounts, "wrong reads": wrong_reads,
+    "handover": handover, "late mounts": late_mounts, "dead host": dead_host, "wrong reads": wrong_reads,
     "reading": lambda data: applications(data, "reading-1ms"),
     "reading with a distant standby": lambda data: applications(data, "reading-standby-10ms"),
 }

@@ -113,7 +113,7 @@ final class ProblemCollectorTest {
         assertThat(ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster()))
                 .singleElement()
                 .asString()
-                .contains("is not a cluster node", "restrict access to port 9430 to the cluster nodes")
+                .contains("is not a cluster node", "restrict access to port 9500 to the cluster nodes")
                 .doesNotContain("copy");
     }
 

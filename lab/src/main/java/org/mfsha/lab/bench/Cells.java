@@ -55,6 +55,8 @@ final class Cells {
             retryErrors(ComparedClusters.PLAIN, 2),
             retryErrors(RetryErrorTrial.UCARP, 2),
             new Cell("late-mounts", "late", 2, 170, Map.of(), TrialRunner::lateMounts),
+            deadHost(ComparedClusters.MFSHA, 5, 70),
+            deadHost(ComparedClusters.PLAIN, 2, 180),
             sizes(2 * MILLION),
             sizes(5 * MILLION),
             sizes(10 * MILLION),
@@ -180,6 +182,11 @@ final class Cells {
     private static Cell applications(String name, int trials, Programs programs, Network network) {
         String kind = programs == Programs.READING ? "reading" : "applications";
         return new Cell(name, kind, trials, 70, Map.of(), (runner, _) -> runner.applications(programs, network));
+    }
+
+    private static Cell deadHost(String system, int trials, int seconds) {
+        return new Cell(
+                "dead-host-" + system, "dead-host", trials, seconds, Map.of(), (runner, run) -> runner.deadHost(system, run));
     }
 
     private static Cell retryErrors(String system, int trials) {

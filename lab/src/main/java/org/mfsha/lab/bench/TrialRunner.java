@@ -102,6 +102,14 @@ public final class TrialRunner extends Experiment {
         return Result.ok(results);
     }
 
+    /** Plain MooseFS needs more than two minutes for its trial, so each system has its own cell. */
+    Result deadHost(String system, int run) throws IOException, InterruptedException, TimeoutException {
+        Lab lab = DeadHostTrial.start(nextCluster(), system.equals(ComparedClusters.PLAIN));
+        try (LabCleanup cluster = guard(lab, "dead-host-" + system + "-" + run)) {
+            return Result.ok(new DeadHostTrial(cluster.lab()).run());
+        }
+    }
+
     Result lateMounts(int run) throws IOException, InterruptedException, TimeoutException {
         List<LabCleanup> clusters = new ArrayList<>();
         try {
