@@ -20,6 +20,7 @@ import org.mfsha.agent.replication.stream.LogFetchClient;
 import org.mfsha.agent.replication.stream.ReplicationStream;
 import org.mfsha.agent.transport.Link;
 import org.mfsha.core.replica.KnownLeader;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.Route;
 
 /**
@@ -34,6 +35,7 @@ public final class Replicator {
     private final Network network;
     private final PeerTable peers;
     private final EventQueue events;
+    private final Supplier<Optional<MooseVersion>> localVersion;
     private final AckService ackService;
     private Optional<ReplicationStream> stream = Optional.empty();
     private Optional<CurrentLog> currentLog = Optional.empty();
@@ -54,7 +56,8 @@ public final class Replicator {
             UnmanagedMaster unmanagedMaster,
             Network network,
             PeerTable peers,
-            EventQueue events) {
+            EventQueue events,
+            Supplier<Optional<MooseVersion>> localVersion) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.logFetchClient = logFetchClient;
@@ -62,6 +65,7 @@ public final class Replicator {
         this.network = network;
         this.peers = peers;
         this.events = events;
+        this.localVersion = localVersion;
         this.ackService = new AckService(node -> network.linksTo(node).all());
     }
 
@@ -84,6 +88,7 @@ public final class Replicator {
                 lifecycle.followedLeader().isPresent()
                         ? ReplicationStream.start(
                                 lifecycle.followedLeader().get(),
+                                masterVersionOf(lifecycle.followedLeader().get()),
                                 peers::leaderPosition,
                                 log,
                                 ackService.ackSender(),
@@ -96,10 +101,16 @@ public final class Replicator {
                                         .flatMap(unmanagedMaster::sourceOf)
                                         .orElseThrow(),
                                 unmanagedMaster.metaloggerAddress(),
+                                localVersion.get(), // The standby runs the program of the same installation.
                                 log,
                                 ackService.ackSender(),
                                 listener));
         currentLog = Optional.of(log);
+    }
+
+    private Supplier<Optional<MooseVersion>> masterVersionOf(FollowedLeader followed) {
+        return () -> peers.of(followed.leader().id())
+                .flatMap(seen -> MooseVersion.parse(seen.status().masterVersion()));
     }
 
     /** Continues the stream, if there is one, in another log; see {@link CurrentLog#replace}. */

@@ -53,6 +53,7 @@ import org.mfsha.core.replica.ReplicaInputs;
 import org.mfsha.core.replica.Step;
 import org.mfsha.linux.BootClock;
 import org.mfsha.moosefs.files.ChangelogFile;
+import org.mfsha.moosefs.wire.MasterRelease;
 
 /**
  * Implements the standby role by executing the steps that the core's {@link ReplicaCoordinator} chooses: builds
@@ -136,8 +137,15 @@ public final class StandbyController {
                 new AgentReplicaInputs(config, lifecycle, builder, unmanagedMaster, cluster.peers(), cluster.view());
         this.preparation = new LogPreparation(lifecycle, thread, store, builder, sources);
         builder.cancelLoadsWhile(buildExecutor::isObsolete);
-        this.replicator =
-                new Replicator(config, lifecycle, logFetchClient, unmanagedMaster, network, cluster.peers(), events);
+        this.replicator = new Replicator(
+                config,
+                lifecycle,
+                logFetchClient,
+                unmanagedMaster,
+                network,
+                cluster.peers(),
+                events,
+                () -> builder.runningRelease(lifecycle.state()).map(MasterRelease::version));
     }
 
     /**

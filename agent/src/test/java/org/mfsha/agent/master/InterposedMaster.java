@@ -104,6 +104,7 @@ public final class InterposedMaster {
             version = probe.version();
         }
         standby = MetaloggerClient.connect(new InetSocketAddress(ADDRESS, PORTS.metaloggers()))
+                .announcing(Optional.of(version))
                 .withReplyRecords(this::onRecord);
         connections.add(standby);
         standby.registerResume(checkpoint.version());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -26,6 +28,10 @@ import org.mfsha.lab.system.HostProcess;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.files.ChangelogReader;
 import org.mfsha.moosefs.files.MetadataFile;
+import org.mfsha.moosefs.wire.MasterProbe;
+import org.mfsha.moosefs.wire.MooseVersion;
+import org.mfsha.moosefs.wire.Packet;
+import org.mfsha.moosefs.wire.PacketChannel;
 
 /**
  * Tests that auxiliary services follow the leader: the MooseFS web monitor is moved by a hook, and a stock metalogger
@@ -47,6 +53,9 @@ class AuxiliaryServicesLabTest extends SharedClusterTests {
             "http://" + Cluster.VIRTUAL_IP + ":9425/mfs.cgi?sections=IN&masterhost=" + Cluster.VIRTUAL_IP;
 
     private static final long MAX_KEEPALIVE_BYTES = 1_000;
+
+    /** {@code CLTOMA_MLOG_LIST}, whose reply has the version and the address of each metalogger. */
+    private static final int MLOG_LIST = 522;
 
     @Override
     protected Cluster startCluster() throws Exception {
@@ -100,6 +109,28 @@ class AuxiliaryServicesLabTest extends SharedClusterTests {
                     exec "$0" "$@"' '%s' "$@"
                 """.formatted(
                         HOOK, MooseFs.selected().root(), mfsha, mfsha));
+    }
+
+    /** MooseFS's web page counts a metalogger of another version as an abnormal server. */
+    @Test
+    void standbyIsListedAsMetaloggerWithVersionOfMaster() throws Exception {
+        var master = new InetSocketAddress(
+                Cluster.VIRTUAL_IP, cluster.lab().spec().ports().clients());
+        cluster.awaitHot(standby);
+
+        cluster.lab().host("client1").namespace().call(() -> {
+            try (MasterProbe probe = MasterProbe.connect(master, Cluster.TIMEOUT);
+                    PacketChannel page = PacketChannel.connect(master, Cluster.TIMEOUT, 1_024)) {
+                page.send(Packet.empty(MLOG_LIST));
+                ByteBuffer listed = ByteBuffer.wrap(
+                        page.expect(MLOG_LIST + 1, Cluster.TIMEOUT).payload());
+                List<MooseVersion> versions = new ArrayList<>();
+                for (int offset = 0; offset < listed.limit(); offset += 8) {
+                    versions.add(MooseVersion.ofWire(listed.getInt(offset)));
+                }
+                return assertThat(versions).containsOnly(probe.version());
+            }
+        });
     }
 
     @Test

@@ -30,12 +30,14 @@ public final class MetaloggerClient implements AutoCloseable {
     /** MATOAN_MAXPACKETSIZE (MFSCommunication.h). A changelog entry has at most 200,000 bytes. */
     static final int MAX_PAYLOAD_BYTES = 1_500_000;
 
+    /** The version that this client announces unless it may announce the master's; see {@link #announcing}. */
+    private static final MooseVersion DEFAULT_VERSION = new MooseVersion(3, 0, 117);
+
     /**
-     * The metalogger version that this client reports. To a metalogger of this version, a master sends only the two
-     * packet types that existed in 3.0.117 and expects nothing else from it (matomlserv.c, 4.59.2: MATOAN_MASTER_ACK,
-     * ANTOAN_FORCE_TIMEOUT).
+     * A master may expect more from a metalogger of this version or a later one. Before you raise it, read every use
+     * of the metalogger's version in matomlserv.c, and update docs/design/synthetic-messages.md.
      */
-    private static final MooseVersion ADVERTISED_VERSION = new MooseVersion(3, 0, 117);
+    private static final MooseVersion FIRST_UNKNOWN_VERSION = new MooseVersion(4, 60, 0);
 
     /**
      * Either side considers the other dead after this time without data, and sends a NOP every third of it. Masters
@@ -55,6 +57,7 @@ public final class MetaloggerClient implements AutoCloseable {
     private final AtomicInteger nextBarrier = new AtomicInteger(1);
     private Backlog backlog = Backlog.none();
     private Optional<Consumer<ReplyRecord>> recordSink = Optional.empty();
+    private MooseVersion announced = DEFAULT_VERSION;
     private boolean loggedUnknownPacket;
     private long lastNopNanos = System.nanoTime();
 
@@ -85,6 +88,19 @@ public final class MetaloggerClient implements AutoCloseable {
     }
 
     /**
+     * Makes {@link #registerResume} announce the master's own version, and returns this client. MooseFS's web page
+     * counts a metalogger of any other version as abnormal (graph.py, 4.59.2). MooseFS 4 then sends two further kinds
+     * of packets, which need no reply. MooseFS 3 only lists the version (matomlserv.c, 3.0.117 and 4.59.2).
+     *
+     * @param master 3.0.117 is announced instead if this is empty, or a version whose protocol is unknown
+     */
+    public MetaloggerClient announcing(Optional<MooseVersion> master) {
+        announced = master.filter(version -> version.major() >= 3 && version.compareTo(FIRST_UNKNOWN_VERSION) < 0)
+                .orElse(DEFAULT_VERSION);
+        return this;
+    }
+
+    /**
      * Subscribes to all entries starting at {@code fromVersion}. The master retains old entries for
      * CHANGELOG_PRESERVE_SECONDS (1800). If {@code fromVersion} is older than that, the master sends only new entries.
      */
@@ -94,7 +110,7 @@ public final class MetaloggerClient implements AutoCloseable {
         }
         ByteBuffer payload = ByteBuffer.allocate(15)
                 .put((byte) 2)
-                .putInt(ADVERTISED_VERSION.toWire())
+                .putInt(announced.toWire())
                 .putShort((short) TIMEOUT_SECONDS)
                 .putLong(fromVersion);
         backlog = Backlog.unknown();
@@ -191,6 +207,8 @@ public final class MetaloggerClient implements AutoCloseable {
     private Optional<MetaloggerEvent> decode(Packet packet) throws IOException {
         return switch (packet.type()) {
             case Packet.NOP -> Optional.empty();
+            // The caller detects missing entries by their versions, and the NOPs suffice for the shortest timeout.
+            case Packet.METALOGGER_ACK, Packet.FORCE_TIMEOUT -> Optional.empty();
             case Packet.METACHANGES_LOG -> decodeEntry(packet);
             case Packet.VERSION -> decodeVersionReply(packet);
             case ReplyRecord.TYPE -> {

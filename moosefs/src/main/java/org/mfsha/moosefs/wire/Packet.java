@@ -9,6 +9,9 @@ public record Packet(int type, byte[] payload) {
     /** {@code ANTOAN_NOP}: a keep-alive. */
     public static final int NOP = 0;
 
+    /** {@code ANTOAN_FORCE_TIMEOUT}: {@code seconds:16}, the timeout that the master applies, at least 10 s. */
+    public static final int FORCE_TIMEOUT = 5;
+
     /**
      * {@code ANTOAN_GET_VERSION}: {@code msgid:32}. Supported on every port; the reply is queued in order with other
      * packets.
@@ -23,6 +26,9 @@ public record Packet(int type, byte[] payload) {
 
     /** {@code MATOAN_METACHANGES_LOG}: a changelog entry, or a notification that the changelog was rotated. */
     public static final int METACHANGES_LOG = 51;
+
+    /** {@code MATOAN_MASTER_ACK}: {@code lacksEntries:8 version:32}, the reply of MooseFS 4 to {@link #REGISTER}. */
+    public static final int METALOGGER_ACK = 52;
 
     /** {@code ANTOMA_DOWNLOAD_START}: {@code file:8}. */
     public static final int DOWNLOAD_START = 60;

@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mfsha.moosefs.files.ChangelogEntry;
 
@@ -41,6 +44,22 @@ class MetaloggerClientTest {
                 MetaloggerClient client = MetaloggerClient.connect(master.address())) {
             assertThat(client.next(LONG_TIMEOUT))
                     .contains(new MetaloggerEvent.NewEntry(new ChangelogEntry(5, "1|IDLE()")));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4.59.2, 4.59.2", "3.0.118, 3.0.118", "4.60.0, 3.0.117", "unknown, 3.0.117"})
+    void announcesVersionOfMasterOnlyIfItsProtocolIsKnown(String version, String expected) throws Exception {
+        var registration = new CompletableFuture<byte[]>();
+        try (FakeMaster master = new FakeMaster((in, _) -> {
+                    registration.complete(FakeMaster.readPacket(in));
+                    Thread.sleep(LONG_TIMEOUT);
+                });
+                MetaloggerClient client = MetaloggerClient.connect(master.address())) {
+            client.announcing(MooseVersion.parse(version)).registerResume(1);
+
+            ByteBuffer payload = ByteBuffer.wrap(registration.get(LONG_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+            assertThat(MooseVersion.ofWire(payload.getInt(1))).hasToString(expected);
         }
     }
 

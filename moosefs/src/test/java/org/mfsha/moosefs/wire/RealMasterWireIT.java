@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,9 @@ import org.mfsha.moosefs.testing.RealMaster;
 @Tag("moosefs")
 class RealMasterWireIT {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
+
+    /** {@code CLTOMA_MLOG_LIST}, whose reply has the version and the address of each metalogger. */
+    private static final int MLOG_LIST = 522;
 
     @TempDir
     Path directory;
@@ -61,6 +66,25 @@ class RealMasterWireIT {
                 List<ChangelogEntry> entries = entriesUntil(client, client.barrier());
                 assertThat(entries.getFirst().version()).isEqualTo(5);
                 assertThat(entries).hasSizeGreaterThanOrEqualTo(97);
+            }
+        }
+    }
+
+    @Test
+    void metaloggerThatAnnouncesMastersVersionIsListedWithItAndReceivesOldEntries() throws Exception {
+        try (RealMaster master = RealMaster.startFresh(directory)) {
+            Files.createDirectory(master.mount().resolve("old"));
+            try (MasterProbe probe = MasterProbe.connect(master.clients(), LONG_TIMEOUT);
+                    PacketChannel page = PacketChannel.connect(master.clients(), LONG_TIMEOUT, 1_024);
+                    MetaloggerClient client = MetaloggerClient.connect(master.metaloggers())) {
+                client.announcing(Optional.of(probe.version())).registerResume(1);
+                assertThat(entriesUntil(client, client.barrier()))
+                        .anyMatch(entry -> entry.text().contains("CREATE(1,old,"));
+
+                page.send(Packet.empty(MLOG_LIST));
+                byte[] listed = page.expect(MLOG_LIST + 1, LONG_TIMEOUT).payload();
+                assertThat(MooseVersion.ofWire(ByteBuffer.wrap(listed).getInt()))
+                        .isEqualTo(probe.version());
             }
         }
     }

@@ -31,6 +31,12 @@ public final class SetupReport {
     static final String INCOMPLETE = "\nThe setup is incomplete. Repeat this command to continue it,"
             + " or run `mfsha leave` on each host to undo it";
 
+    /** Whether there will be placeholders depends on the chunkservers and the goals, which can change at any time. */
+    private static final String PLACEHOLDERS = "\n\nNote: at a small site with MooseFS 4, mfsha registers full"
+            + " placeholder chunkservers with port 0, which keep\nMooseFS from accepting outdated copies."
+            + " MooseFS's web page counts them as abnormal servers; that needs no action.\nSee "
+            + Guide.OPERATIONS.section("What MooseFS's own monitoring shows");
+
     private SetupReport() {}
 
     /** Returns the plan for a first node that is set up alone. */
@@ -148,7 +154,7 @@ public final class SetupReport {
         steps.add("Run `mfsha doctor` on every node, and `mfsha test-failover DIRECTORY` with a directory on MooseFS.");
         return IntStream.range(0, steps.size())
                 .mapToObj(i -> "\n  " + (i + 1) + ". " + steps.get(i).replace("\n", "\n     "))
-                .collect(Collectors.joining("", "What is left to do:", ""));
+                .collect(Collectors.joining("", "What is left to do:", PLACEHOLDERS));
     }
 
     private static String summary(HostSetup setup, List<Problem> findings) throws KeyException {

@@ -23,6 +23,7 @@ import org.mfsha.linux.net.AckSender;
 import org.mfsha.linux.net.ChangelogReceiver;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import org.mfsha.moosefs.wire.MetaloggerClient;
+import org.mfsha.moosefs.wire.MooseVersion;
 import org.mfsha.moosefs.wire.PacketChannel;
 import org.mfsha.moosefs.wire.ReplyRecord;
 import org.mfsha.moosefs.wire.Route;
@@ -57,6 +58,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
 
     private ReplicationStream(
             Route route,
+            Supplier<Optional<MooseVersion>> masterVersion,
             ReplicaLog log,
             AckSender ackSender,
             ChangelogStream.GapFiller gapFiller,
@@ -68,6 +70,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
         this.stream = ChangelogStream.start(
                 master,
                 _ -> MetaloggerClient.over(new AcknowledgingConnection(ackSender, route))
+                        .announcing(masterVersion.get())
                         .withReplyRecords(records),
                 log,
                 gapFiller,
@@ -80,9 +83,11 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
      *
      * @param ackSender tracks which entries have arrived on this host
      * @param leaderPosition supplies the position in the leader's last heartbeat, if it is reachable
+     * @param masterVersion supplies the version of the leader's mfsmaster for each connection; must not block
      */
     public static ReplicationStream start(
             FollowedLeader followedLeader,
+            Supplier<Optional<MooseVersion>> masterVersion,
             Supplier<Optional<Position>> leaderPosition,
             ReplicaLog log,
             AckSender ackSender,
@@ -91,6 +96,7 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
         logFetchClient.records().readLocalMaster();
         return new ReplicationStream(
                 followedLeader.route(),
+                masterVersion,
                 log,
                 ackSender,
                 new LeaderAgentGapFiller(
@@ -107,11 +113,19 @@ public final class ReplicationStream implements Adoption.ReplicationSource {
     /**
      * Starts replicating from the unmanaged mfsmaster. There is no agent to fill gaps, so entries that this mfsmaster
      * no longer has in memory are unavailable.
+     *
+     * @param masterVersion the version of that mfsmaster, as far as it is known
      */
     public static ReplicationStream startFromUnmanagedMaster(
-            MasterProcess running, InetSocketAddress port, ReplicaLog log, AckSender ackSender, Listener listener) {
+            MasterProcess running,
+            InetSocketAddress port,
+            Optional<MooseVersion> masterVersion,
+            ReplicaLog log,
+            AckSender ackSender,
+            Listener listener) {
         return new ReplicationStream(
                 Route.to(port),
+                () -> masterVersion,
                 log,
                 ackSender,
                 _ -> {
