@@ -207,7 +207,7 @@ public final class Members {
                 LOG.log(Level.ERROR, "could not write the new membership to the configuration file", e);
                 writeFailure = Optional.of(ProblemId.MEMBERSHIP_NOT_SAVED.local(
                         file + " has an outdated membership and could not be updated (" + e.getMessage() + ")",
-                        "set " + configValues(current) + " in that file"));
+                        "set " + asSettings(configValues(current)) + " in that file"));
             }
         }
     }
@@ -215,6 +215,13 @@ public final class Members {
     private static Map<String, String> configValues(ClusterConfig cluster) {
         return Stream.of(NodeKind.values())
                 .collect(Collectors.toMap(ConfigReader::keyListing, kind -> format(cluster.nodes(kind))));
+    }
+
+    private static String asSettings(Map<String, String> values) {
+        return values.entrySet().stream()
+                .map(entry -> "`" + entry.getKey() + " = " + entry.getValue() + "`")
+                .sorted()
+                .collect(Collectors.joining(", "));
     }
 
     private static String format(List<Node> nodes) {

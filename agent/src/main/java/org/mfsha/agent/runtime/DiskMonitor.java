@@ -74,7 +74,7 @@ final class DiskMonitor {
                         "a write to its disk has been blocked for "
                                 + TimeUnit.NANOSECONDS.toSeconds(now - since.getAsLong())
                                 + " s, so the node can neither vote nor take over",
-                        "check the storage that holds DATA_PATH"))
+                        "check the storage that holds DATA_PATH (" + dataPath + ")"))
                 : problem;
     }
 
@@ -105,7 +105,7 @@ final class DiskMonitor {
             }
             problem = Optional.of(ProblemId.DISK_FAILED.local(
                     "could not write to its disk (" + e.getMessage() + "), so its agent will exit when it has to vote",
-                    "make DATA_PATH writable"));
+                    "make DATA_PATH (" + dataPath + ") writable"));
         } finally {
             writingSince = OptionalLong.empty();
         }

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
@@ -20,6 +21,7 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.Role;
 import org.mfsha.agent.transport.RejectedPeer;
 import org.mfsha.core.NodeId;
+import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.Eligibility.Reason;
 import org.mfsha.core.replica.SynchronousStandbys;
 
@@ -27,6 +29,11 @@ import org.mfsha.core.replica.SynchronousStandbys;
 final class ProblemCollector {
     private static final long RECENT_NANOS = 60_000_000_000L;
     private static final long MAX_LAG_ENTRIES = 10_000;
+    private static final String NO_NODE_READY = "no node is ready to become the leader";
+
+    /** The roles of an elected node whose mfsmaster does not serve. */
+    private static final Set<Role> ELECTED_ROLES = Set.of(Role.PREPARING, Role.SUSPENDED, Role.DOWN);
+
     private static final Problem CLIENTS_BLOCKED = ProblemId.CLIENTS_BLOCKED.problem(
             Problem.CLUSTER,
             "clients are blocked because SYNCHRONOUS is strict and no standby is in sync",
@@ -73,8 +80,8 @@ final class ProblemCollector {
                 .map(peer -> ProblemId.ELECTION_SETTINGS_MISMATCH.problem(
                         peer,
                         peer + " and this node ignore each other in elections because their "
-                                + "CANDIDATES, WITNESSES or LEASE_MILLIS differ",
-                        "make the settings identical and restart that node's agent"))
+                                + "CANDIDATES, WITNESSES, ELECTION or LEASE_MILLIS differ",
+                        "make the settings identical, and restart the agent on each node whose file has changed"))
                 .toList();
     }
 
@@ -105,7 +112,8 @@ final class ProblemCollector {
             return ProblemId.KEY_MISMATCH.problem(
                     subject,
                     "could not decrypt messages from " + source + " (" + peer.count() + " so far)",
-                    "copy the cluster's key file to that node");
+                    "compare the key fingerprints that `mfsha doctor` shows on all nodes, copy the cluster's key file"
+                            + " to the node that differs, and restart its agent");
         }
         return ProblemId.KEY_MISMATCH.problem(
                 subject,
@@ -145,7 +153,7 @@ final class ProblemCollector {
                             remedyForStandby(node)))
                     .ifPresent(problems::add);
         }
-        if (node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
+        if (node.reachable() && node.lagEntries().orElse(0L) > MAX_LAG_ENTRIES) {
             problems.add(ProblemId.REPLICATION_LAG.problem(
                     node.name(),
                     node.name() + " is " + node.lagEntries().get() + " changelog entries behind the leader",
@@ -202,7 +210,7 @@ final class ProblemCollector {
                 .toList();
         if (cluster.isExternal()) {
             return nodes.stream().noneMatch(NodeStatus::hot)
-                    ? new NoLeader(NoLeaderId.NO_NODE_READY, "no node is ready to become the leader")
+                    ? new NoLeader(NoLeaderId.NO_NODE_READY, noExternalNodeReady(nodes))
                     : new NoLeader(
                             NoLeaderId.NOT_PROMOTED,
                             "the external failover manager has not promoted any reachable node: check its log, and run"
@@ -216,6 +224,19 @@ final class ProblemCollector {
                     "only " + present + " of " + voters + " nodes are reachable, but a quorum requires "
                             + cluster.quorumSize() + "; unreachable: " + String.join(", ", missing));
         }
+        List<String> ignored = nodes.stream()
+                .filter(node -> node.reachable() && !node.settingsMatch().orElse(true))
+                .map(NodeStatus::name)
+                .filter(cluster::isVoter)
+                .toList();
+        if (present - ignored.size() < cluster.quorumSize()) {
+            return new NoLeader(
+                    NoLeaderId.NO_QUORUM,
+                    "only " + (present - ignored.size()) + " of " + voters + " nodes can vote together with this"
+                            + " one, but a quorum requires " + cluster.quorumSize() + "; with other election"
+                            + " settings: " + String.join(", ", ignored)
+                            + (missing.isEmpty() ? "" : "; unreachable: " + String.join(", ", missing)));
+        }
         boolean firstStart = nodes.stream().allMatch(node -> node.epoch() == 0)
                 && nodes.stream().flatMap(node -> node.position().stream()).allMatch(position -> position.epoch() == 0);
         if (firstStart && !missing.isEmpty()) {
@@ -223,11 +244,47 @@ final class ProblemCollector {
                     NoLeaderId.FIRST_ELECTION,
                     "the first election requires all nodes; unreachable: " + String.join(", ", missing));
         }
+        Optional<String> hidden = hiddenLeader(cluster, nodes);
         if (nodes.stream().noneMatch(ProblemCollector::mayWin)) {
-            return new NoLeader(
-                    NoLeaderId.NO_NODE_READY, "no node is ready to become the leader" + maintenanceHints(nodes));
+            return new NoLeader(NoLeaderId.NO_NODE_READY, hidden.orElse(NO_NODE_READY + maintenanceHints(nodes)));
         }
-        return new NoLeader(NoLeaderId.ELECTION, "an election is in progress");
+        return new NoLeader(NoLeaderId.ELECTION, hidden.orElse("an election is in progress"));
+    }
+
+    private static List<String> unreachableCandidates(List<NodeStatus> nodes) {
+        return nodes.stream()
+                .filter(node -> !node.reachable() && node.kind().equals(NodeKind.CANDIDATE.label()))
+                .map(NodeStatus::name)
+                .toList();
+    }
+
+    /** Without a quorum, nothing keeps an unreachable candidate from serving. */
+    private static String noExternalNodeReady(List<NodeStatus> nodes) {
+        List<String> unknown = unreachableCandidates(nodes);
+        return unknown.isEmpty()
+                ? NO_NODE_READY
+                : "no reachable node is ready to become the leader; " + String.join(", ", unknown)
+                        + (unknown.size() == 1 ? " is" : " are") + " unreachable, and may be serving";
+    }
+
+    /**
+     * Describes a leader that only another node can reach. A node reports epoch 0 unless it follows a leader, or is
+     * about to serve itself.
+     */
+    private static Optional<String> hiddenLeader(ClusterConfig cluster, List<NodeStatus> nodes) {
+        List<String> unknown = unreachableCandidates(nodes);
+        List<NodeStatus> following = nodes.stream()
+                .filter(node -> node.reachable() && node.epoch() > 0 && cluster.isVoter(node.name()))
+                .toList();
+        if (unknown.isEmpty() || following.stream().anyMatch(node -> ELECTED_ROLES.contains(node.role()))) {
+            return Optional.empty();
+        }
+        return following.stream()
+                .map(NodeStatus::name)
+                .filter(name -> !name.equals(cluster.self().name()))
+                .findFirst()
+                .map(name -> "this node cannot reach " + String.join(", ", unknown) + ", but " + name
+                        + " follows a leader; run `mfsha status` on " + name);
     }
 
     /**

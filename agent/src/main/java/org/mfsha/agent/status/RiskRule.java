@@ -52,7 +52,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
                     Problem.CLUSTER,
                     "only " + String.join(", ", layout.voting())
                             + " can vote: if one of them fails now, the file system stops",
-                    "bring back the other nodes"));
+                    layout.remedyForVotes()));
         }
         problems = ProblemOrder.causesFirst(problems);
         Redundancy answer = whyNotRedundant(layout, problems)
@@ -193,7 +193,11 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         if (!strict || !serves || canReplicate) {
             return List.of();
         }
-        String message = "there is no synchronous standby, so " + SynchronousStatus.withoutStandby(true);
+        String message = status.leader()
+                        .filter(status::lacksReportOf)
+                        .map(name -> "the state of the leader " + name + " is unknown; without a synchronous standby, ")
+                        .orElse("there is no synchronous standby, so ")
+                + SynchronousStatus.withoutStandby(true);
         return List.of(new Risk(Kind.STRICT_COPY, true, message));
     }
 
@@ -468,6 +472,19 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         /** Returns how many more nodes may fail; negative if there is no quorum. */
         int spareVotes() {
             return voting().size() - quorum();
+        }
+
+        String remedyForVotes() {
+            if (members.stream().anyMatch(member -> !member.node().reachable())) {
+                return "bring back the other nodes";
+            }
+            List<String> ignored = members.stream()
+                    .filter(member -> !member.votes())
+                    .map(member -> member.node().name())
+                    .toList();
+            return ignored.isEmpty()
+                    ? "add a node with `mfsha member add`"
+                    : "make the election settings of this node and of " + String.join(", ", ignored) + " identical";
         }
 
         String describeVotes() {

@@ -34,6 +34,7 @@ import org.mfsha.agent.status.NodeStatus;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.agent.status.RiskExamples;
 import org.mfsha.agent.status.Role;
 import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.status.TakeoverRecord;
@@ -102,7 +103,8 @@ final class ProblemCollectorTest {
                                 ProblemCollector.rejectedPeers(List.of(rejectedPeer), cluster).stream()))
                 .satisfiesExactly(
                         old -> assertThat(old.message()).contains("an old copy of DATA_PATH"),
-                        other -> assertThat(other.message()).contains("copy the cluster's key file"));
+                        other -> assertThat(other.message())
+                                .contains("compare the key fingerprints", "to the node that differs"));
     }
 
     @Test
@@ -124,7 +126,7 @@ final class ProblemCollectorTest {
                 .extracting(Problem::message)
                 .asString()
                 .startsWith("b ")
-                .contains("CANDIDATES", "WITNESSES", "LEASE_MILLIS");
+                .contains("CANDIDATES", "WITNESSES", "ELECTION", "LEASE_MILLIS", "each node whose file");
     }
 
     @Test
@@ -153,6 +155,58 @@ final class ProblemCollectorTest {
                 .returns(ProblemId.REPLICATION_LAG, Problem::id)
                 .returns("b", Problem::subject)
                 .returns("b is 10001 changelog entries behind the leader", Problem::summary);
+    }
+
+    @Test
+    void doesNotDeriveLagFromLastPositionOfUnreachableNode() {
+        NodeStatus gone = node("b", "unreachable", false, false, Optional.empty(), 5, 10_001, 0);
+
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), gone, witness("c"))))
+                .map(Problem::id)
+                .containsExactly(ProblemId.NODE_UNREACHABLE);
+    }
+
+    @Test
+    void noLeaderReasonDoesNotCountNodesWithOtherElectionSettingsForQuorum() throws UnknownHostException {
+        List<NodeStatus> nodes = RiskExamples.status("a", "a standby hot, b standby mismatch, c unreachable")
+                .nodes();
+
+        assertThat(ProblemCollector.noLeader(cluster(), nodes, Optional.empty()))
+                .returns(NoLeaderId.NO_QUORUM, NoLeader::id)
+                .extracting(NoLeader::reason)
+                .asString()
+                .contains("only 1 of 3", "other election settings: b", "unreachable: c");
+    }
+
+    @Test
+    void noLeaderReasonWithExternalElectionSaysNothingAboutReadinessOfUnreachableNode() throws UnknownHostException {
+        ClusterConfig internal = cluster();
+        var external = new ClusterConfig(internal.self(), internal.nodes(), 9500, ElectionMode.EXTERNAL, 1_200);
+
+        assertThat(ProblemCollector.noLeader(
+                                external, List.of(witness("a"), witness("b"), unreachable("c")), Optional.empty())
+                        .reason())
+                .isEqualTo("no reachable node is ready to become the leader; c is unreachable, and may be serving");
+    }
+
+    @Test
+    void noLeaderReasonNamesNodeThatFollowsLeaderWhichIsUnreachableFromHere() throws UnknownHostException {
+        NodeStatus campaigning = node("a", "preparing", true, true, Optional.empty(), 0, 0, 0);
+
+        assertThat(ProblemCollector.noLeader(
+                                cluster(), List.of(campaigning, witness("b"), unreachable("c")), Optional.empty())
+                        .reason())
+                .isEqualTo("this node cannot reach c, but b follows a leader; run `mfsha status` on b");
+    }
+
+    @Test
+    void noLeaderReasonIsTheElectionWhileItsWinnerPreparesToServe() throws UnknownHostException {
+        NodeStatus elected = node("a", "preparing", true, true, Optional.empty(), 5, 0, 0);
+
+        assertThat(ProblemCollector.noLeader(
+                                cluster(), List.of(elected, witness("b"), unreachable("c")), Optional.empty())
+                        .reason())
+                .isEqualTo("an election is in progress");
     }
 
     private List<Problem> problemsAfterLoss(Duration age) throws IOException {
@@ -276,7 +330,7 @@ final class ProblemCollectorTest {
     @Test
     void noLeaderReasonReportsThatNoNodeIsReady() throws UnknownHostException {
         assertThat(ProblemCollector.noLeader(
-                        cluster(), List.of(witness("a"), witness("b"), unreachable("c")), Optional.empty()))
+                        cluster(), List.of(witness("a"), leaderless("b"), unreachable("c")), Optional.empty()))
                 .returns(NoLeaderId.NO_NODE_READY, NoLeader::id)
                 .extracting(NoLeader::reason)
                 .asString()
@@ -289,7 +343,7 @@ final class ProblemCollectorTest {
         NodeStatus campaigning = node("a", "preparing", true, false, Optional.of(blocker), 5, 0, 0);
 
         assertThat(ProblemCollector.noLeader(
-                                cluster(), List.of(campaigning, witness("b"), unreachable("c")), Optional.empty())
+                                cluster(), List.of(campaigning, leaderless("b"), unreachable("c")), Optional.empty())
                         .reason())
                 .startsWith(expected);
     }
@@ -297,7 +351,7 @@ final class ProblemCollectorTest {
     @Test
     void noLeaderReasonDefaultsToElectionInProgress() throws UnknownHostException {
         assertThat(ProblemCollector.noLeader(
-                        cluster(), List.of(standby("a"), witness("b"), unreachable("c")), Optional.empty()))
+                        cluster(), List.of(standby("a"), leaderless("b"), unreachable("c")), Optional.empty()))
                 .returns(NoLeaderId.ELECTION, NoLeader::id)
                 .extracting(NoLeader::reason)
                 .asString()
@@ -343,6 +397,10 @@ final class ProblemCollectorTest {
 
     private static NodeStatus witness(String name) {
         return node(name, "witness", true, false, Optional.empty(), 5, 0, 0);
+    }
+
+    private static NodeStatus leaderless(String name) {
+        return node(name, "witness", true, false, Optional.empty(), 0, 0, 0);
     }
 
     private static NodeStatus unreachable(String name) {

@@ -50,7 +50,7 @@ final class NoLeaderAdviceTest {
             "VirtualIpMonitor");
 
     /** The commands that these classes name as a source of information, or as the cause of a state. */
-    private static final Set<String> NOT_REMEDIES = Set.of("status", "history", "rollback");
+    private static final Set<String> NOT_REMEDIES = Set.of("status", "doctor", "history", "rollback");
 
     private static final Pattern COMMAND = Pattern.compile("`mfsha ((?:member )?[a-z-]+)");
     private static final Pattern JOINED_LITERALS = Pattern.compile("\"\\s*\\+\\s*\"");

@@ -276,6 +276,23 @@ final class RiskRuleTest {
     void strictModeIsRiskyWhileTheReportOfTheLeaderIsMissing() {
         Status status = status("m2", HEALTHY, NodeReport.missing("m1", "timed out"));
 
-        assertThat(new RiskRule(status, false, true).risksOfApplying()).isNotEmpty();
+        assertThat(new RiskRule(status, false, true).risksOfApplying())
+                .singleElement()
+                .extracting(Risk::message)
+                .asString()
+                .startsWith("the state of the leader m1 is unknown");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            m1 leader, m2 standby hot, w1 unreachable      | bring back the other nodes
+            m1 leader, m2 standby hot, w1 witness mismatch | make the election settings of this node and of w1 identical
+            m1 leader, m2 standby hot                      | add a node with `mfsha member add`
+            """)
+    void remedyForLackOfSpareVoteFollowsFromItsCause(String cluster, String remedy) {
+        assertThat(RiskExamples.rule(cluster).withRedundancy().problems())
+                .filteredOn(problem -> problem.id() == ProblemId.NO_SPARE_VOTE)
+                .map(Problem::remedy)
+                .containsExactly(remedy);
     }
 }

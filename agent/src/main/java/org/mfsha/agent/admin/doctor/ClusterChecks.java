@@ -96,9 +96,10 @@ public final class ClusterChecks {
                 .filter(filesByNode::containsKey)
                 .or(() -> filesByNode.keySet().stream().findFirst())
                 .orElse("");
+        boolean leads = status.flatMap(Status::leader).equals(Optional.of(reference));
         filesByNode.forEach((name, files) -> {
             if (!name.equals(reference)) {
-                checks.add(new DriftCheck(localNode, requireNonNull(filesByNode.get(reference)), files));
+                checks.add(new DriftCheck(localNode, requireNonNull(filesByNode.get(reference)), files, leads));
             }
         });
         Map<String, MooseVersion> installed = new HashMap<>();

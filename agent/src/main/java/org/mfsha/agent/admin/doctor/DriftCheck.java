@@ -14,8 +14,10 @@ import org.mfsha.agent.status.ProblemId;
  * @param localNode the name of the node on which the check runs
  * @param reference the reference files, normally the leader's
  * @param other the files of the candidate that is compared with the reference
+ * @param referenceLeads whether the reference is the leader. Otherwise nothing shows which files are correct
  */
-public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other) implements Check {
+public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other, boolean referenceLeads)
+        implements Check {
     private static final int MAX_SHOWN_LINES = 8;
 
     @Override
@@ -43,7 +45,9 @@ public record DriftCheck(String localNode, NodeFiles reference, NodeFiles other)
                         Problem.CLUSTER,
                         file.defaultName() + " differs between " + reference.node() + " and " + other.node(),
                         consequence(file) + "\n" + difference(expected, actual),
-                        remedyPrefix + "mfsha apply"));
+                        referenceLeads
+                                ? remedyPrefix + "mfsha apply"
+                                : "run `mfsha apply` on the candidate that has the correct file"));
     }
 
     private String consequence(SettingsFile file) {

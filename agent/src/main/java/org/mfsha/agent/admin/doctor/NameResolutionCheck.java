@@ -30,10 +30,13 @@ public record NameResolutionCheck(Optional<Inet4Address> resolved, Inet4Address 
         String summary = resolved.map(other -> "the name " + DEFAULT_MASTER_HOST + " resolves to "
                         + other.getHostAddress() + " on this host instead of the virtual IP " + address)
                 .orElse("the name " + DEFAULT_MASTER_HOST + " does not resolve on this host");
+        // A further line in /etc/hosts would not override an earlier one.
+        String method = resolved.isPresent()
+                ? "by correcting its entry in DNS or /etc/hosts"
+                : "either in DNS or with `echo '" + address + " " + DEFAULT_MASTER_HOST + "' >>/etc/hosts`";
         return List.of(ProblemId.WRONG_ADDRESS.local(
                 summary,
                 "clients, chunkservers and metaloggers that use this name cannot find the leader",
-                "make the name resolve to " + address + " on every host, either in DNS or with `echo '" + address + " "
-                        + DEFAULT_MASTER_HOST + "' >>/etc/hosts`"));
+                "make the name resolve to " + address + " on every host, " + method));
     }
 }

@@ -48,9 +48,17 @@ public record PortsCheck(List<Listener> listeners, int agentPort, OptionalLong u
                     "mfsmaster's ports " + ports + " are already in use by " + conflicting.getFirst(),
                     "mfsha needs these ports for its own mfsmaster, and it cannot adopt that "
                             + "process because it is not an mfsmaster running in MASTER_DATA_PATH",
-                    "stop the process (`systemctl mask --now --no-reload moosefs-master`), or correct "
-                            + "MASTER_DATA_PATH if the process is the file system's current master"));
+                    remedy(conflicting.getFirst())));
         }
         return List.copyOf(findings);
+    }
+
+    /** The process may be the production master, so the command that stops it comes last. */
+    private static String remedy(Listener listener) {
+        boolean mayBeMaster = listener.program().isEmpty() || listener.program().equals("mfsmaster");
+        return mayBeMaster
+                ? "if it is the file system's current master, correct MASTER_DATA_PATH; otherwise stop it"
+                        + " (`systemctl mask --now --no-reload moosefs-master`)"
+                : "move that program to other ports, or stop it";
     }
 }

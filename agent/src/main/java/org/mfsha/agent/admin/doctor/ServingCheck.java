@@ -35,7 +35,7 @@ record ServingCheck(MasterInfo master, ChunkserverList chunkservers, ClientList 
                     Problem.CLUSTER,
                     "the serving mfsmaster could not save its metadata in the background",
                     "all clients were blocked while it saved in the "
-                            + "foreground, and will be blocked again at the next save",
+                            + "foreground, and may be blocked again at the next save",
                     "add memory to its host, or allow memory overcommit there with `sysctl vm.overcommit_memory=1`"));
         }
         String missing = chunkservers.servers().stream()

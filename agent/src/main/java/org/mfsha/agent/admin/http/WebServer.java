@@ -181,7 +181,7 @@ public final class WebServer implements AutoCloseable {
                                     + host(listenAddress) + ":" + port + " ("
                                     + e.getMessage()
                                     + ")",
-                            "free the port, or change HTTP_PORT and restart the agent"));
+                            "free the port, or change HTTP_LISTEN or HTTP_PORT and restart the agent"));
                 }
             } while (!closed.await(1, TimeUnit.SECONDS));
         } catch (InterruptedException e) {

@@ -25,6 +25,7 @@ final class ChunkserverPathMonitor {
     private static final int MAX_TRIED = 3;
 
     private final AtomicInteger failures = new AtomicInteger();
+    private volatile List<String> tried = List.of();
 
     /** Connects to a few chunkservers, until one accepts. */
     void check(KnownChunkservers known) {
@@ -35,6 +36,7 @@ final class ChunkserverPathMonitor {
                 .limit(MAX_TRIED)
                 .toList();
         failures.set(others.isEmpty() || others.stream().anyMatch(known::isReachable) ? 0 : failures.get() + 1);
+        tried = others.stream().map(ChunkserverList.Chunkserver::endpoint).toList();
     }
 
     Optional<Problem> problem() {
@@ -44,6 +46,6 @@ final class ChunkserverPathMonitor {
         return Optional.of(ProblemId.CHUNKSERVERS_UNREACHABLE.local(
                 "the node cannot connect to the chunkservers, so files with snapshots can lose data when it"
                         + " takes over",
-                "allow it to reach their CSSERV_LISTEN_PORT"));
+                "check that they are running, and allow it to reach them, for example " + String.join(", ", tried)));
     }
 }

@@ -80,7 +80,7 @@ public final class TakeoverCheck {
     public Optional<Condition> condition() {
         long now = System.nanoTime();
         boolean blocked = now - writingSince.orElse(now) > blockedAfter.toNanos();
-        return (blocked ? Optional.of("its disk does not respond: check the storage that holds DATA_PATH") : failure)
-                .map(message -> new Condition(Reason.NO_RESOURCES, message));
+        String silent = "its disk does not respond: check the storage that holds DATA_PATH (" + dataPath + ")";
+        return (blocked ? Optional.of(silent) : failure).map(message -> new Condition(Reason.NO_RESOURCES, message));
     }
 }

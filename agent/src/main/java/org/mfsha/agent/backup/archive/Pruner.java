@@ -78,7 +78,7 @@ final class Pruner {
         if (decision.remainingBytes() > maxBytes) {
             problems.add(ProblemId.ARCHIVE_TOO_LARGE.local(
                     "the archive uses " + decision.remainingBytes() / (1 << 20)
-                            + " MiB, which exceeds ARCHIVE_MAX_SIZE",
+                            + " MiB, which exceeds ARCHIVE_MAX_SIZE (" + maxBytes / (1 << 20) + " MiB)",
                     "nothing more can be deleted, because only the newest restorable metadata and lost changes"
                             + " newer than ARCHIVE_KEEP_DAYS remain",
                     "increase ARCHIVE_MAX_SIZE"));

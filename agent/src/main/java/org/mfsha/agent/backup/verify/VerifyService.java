@@ -154,7 +154,7 @@ public final class VerifyService implements AutoCloseable {
                 case DIFFERENT ->
                     problems.add(ProblemId.REPLICA_DIFFERS.local(
                             "its " + last.text(),
-                            sections(last) + ". The replica was quarantined and a new one is being built."
+                            sections(last) + ". The agent has quarantined that replica, and replaces it."
                                     + " `mfsha history` shows the differences",
                             "check the host for disk or memory faults, and run `mfsha verify` after the"
                                     + " leader's next save"));

@@ -132,7 +132,9 @@ final class ChunkMonitor implements LeaderTask {
             examine(master, found);
         } catch (ProtocolException e) {
             report = Optional.empty();
-            found.add(unprotected("could not decode mfsmaster's counts of chunk copies: " + e.getMessage()));
+            found.add(unprotected(
+                    "could not decode mfsmaster's counts of chunk copies: " + e.getMessage(),
+                    "upgrade mfsha to a release that supports this MooseFS"));
         } catch (IOException e) {
             // The health check reports an mfsmaster that does not reply.
             LOG.log(Level.DEBUG, () -> "could not ask mfsmaster about its chunks: " + e.getMessage());
@@ -159,7 +161,11 @@ final class ChunkMonitor implements LeaderTask {
         try {
             placeholders.update(master, sample).map(ChunkMonitor::interference).ifPresent(found::add);
         } catch (IOException e) {
-            found.add(unprotected("could not update the placeholder chunkservers: " + Failures.message(e)));
+            found.add(unprotected(
+                    "could not update the placeholder chunkservers: " + Failures.message(e),
+                    e instanceof ProtocolException // mfsmaster has replied, so the firewall is not the cause.
+                            ? "correct that, or upgrade mfsha"
+                            : "let the firewall accept all traffic on the loopback interface"));
         }
         moving.problem(list, BootClock.nanos()).ifPresent(found::add);
         if (registered) {
@@ -226,11 +232,11 @@ final class ChunkMonitor implements LeaderTask {
         };
     }
 
-    private static Problem unprotected(String cause) {
+    private static Problem unprotected(String cause, String remedy) {
         return ProblemId.PLACEHOLDERS_MISSING.local(
                 "mfsmaster may accept outdated copies while a chunkserver is absent",
                 "the agent " + cause,
-                "let the firewall accept all traffic on the loopback interface; until then, stop no chunkserver");
+                remedy + "; until then, stop no chunkserver");
     }
 
     /** Returns the description of the chunks; empty during the registration, and if the latest poll has failed. */

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.serving.tasks.LeaderTask;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.Problem;
@@ -95,6 +96,7 @@ final class UnverifiedChunks implements LeaderTask {
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(
                 Problem.CLUSTER,
                 missing + " chunks have no valid copy, and " + cause,
-                "keep all snapshots, and read the troubleshooting guide before you run mfsfilerepair"));
+                "keep all snapshots. Before you run mfsfilerepair, read "
+                        + Guide.TROUBLESHOOTING.section("A file is unreadable after a takeover")));
     }
 }

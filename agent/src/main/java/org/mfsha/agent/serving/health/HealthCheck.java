@@ -96,11 +96,11 @@ public final class HealthCheck implements LeaderTask, AutoCloseable {
         suspended = value;
     }
 
-    /** Returns a problem if mfsmaster has been busy with a single request for a long time, or if it hangs. */
+    /** Returns a problem if mfsmaster has been too busy to reply for a long time, or if it hangs. */
     @Override
     public List<Problem> problems() {
         Optional<Problem> busy = busyFor.map(duration -> ProblemId.MASTER_BUSY.local(
-                "mfsmaster has been busy with a single request for " + duration.toSeconds()
+                "mfsmaster has been busy without replying for " + duration.toSeconds()
                         + " s, and all clients are waiting",
                 "wait, because a snapshot or a recursive operation on many files can take this long"));
         return Stream.concat(busy.stream(), toleratedHang.stream()).toList();

@@ -78,6 +78,8 @@ public final class SyncReplication {
     @GuardedBy("this")
     private Set<NodeId> loggedStandbys = Set.of();
 
+    private volatile boolean strict;
+
     /**
      * Takes control of the replies of an mfsmaster that has started to serve.
      *
@@ -86,6 +88,7 @@ public final class SyncReplication {
      */
     public SyncReplication(Mode mode, long firstVersion, ReplyControl replies, long now) {
         this.replies = replies;
+        this.strict = mode == Mode.STRICT;
         this.standbys = new SynchronousStandbys(mode, ACK_TIMEOUT.toNanos(), firstVersion);
         this.nextVersion = firstVersion;
         this.checkedAtNanos = now;
@@ -123,6 +126,7 @@ public final class SyncReplication {
 
     /** Applies a mode that the operator has changed. */
     public synchronized void setMode(Mode mode) {
+        strict = mode == Mode.STRICT;
         decide(end -> {
             standbys.setMode(mode, end);
             return true;
@@ -227,14 +231,20 @@ public final class SyncReplication {
         return meanWaitMicros;
     }
 
-    /** Returns a problem if strict mode is blocking clients indefinitely. */
+    /** Returns a problem if replies are held for long. In any mode, the removal of a standby needs a quorum. */
     public Optional<Problem> problem(long now) {
         return waitForStandbys(now)
                 .filter(wait -> wait.compareTo(LONG_WAIT) > 0)
                 .map(_ -> ProblemId.CLIENTS_BLOCKED.problem(
                         Problem.CLUSTER,
-                        "clients are waiting for a standby because SYNCHRONOUS is strict",
-                        "restore a standby, or set SYNCHRONOUS to on and run `mfsha reload` on the leader"));
+                        strict
+                                ? "clients are waiting for a standby because SYNCHRONOUS is strict"
+                                : "clients have been waiting for a standby for more than " + LONG_WAIT.toSeconds()
+                                        + " s",
+                        strict
+                                ? "restore a standby, or set SYNCHRONOUS to on and run `mfsha reload` on the leader"
+                                : "check the network and the disks of the other nodes, because the leader needs a"
+                                        + " quorum to continue without that standby"));
     }
 
     /** Returns a problem about each standby that slows the clients, or is left out for that reason. */

@@ -16,7 +16,7 @@ final class DriftCheckTest {
     }
 
     private static DriftCheck check(SettingsFile file, String reference, String other) {
-        return new DriftCheck("m1", files("m1", file, reference), files("m2", file, other));
+        return new DriftCheck("m1", files("m1", file, reference), files("m2", file, other), true);
     }
 
     @Test
@@ -44,11 +44,22 @@ final class DriftCheckTest {
         var check = new DriftCheck(
                 "m2",
                 files("m1", SettingsFile.TOPOLOGY, "10.0.0.0/8 1\n"),
-                new NodeFiles("m2", "version: 3.0.117-1", Map.of()));
+                new NodeFiles("m2", "version: 3.0.117-1", Map.of()),
+                true);
         assertThat(check.findings())
                 .singleElement()
                 .returns("on m1: mfsha apply", Problem::remedy)
                 .returns(Severity.WARNING, Problem::severity);
+    }
+
+    @Test
+    void remedyChoosesNoNodeUnlessReferenceIsLeader() {
+        SettingsFile file = SettingsFile.EXPORTS;
+        var check = new DriftCheck("m2", files("m1", file, "* / rw\n"), files("m2", file, "* / ro\n"), false);
+
+        assertThat(check.findings())
+                .singleElement()
+                .returns("run `mfsha apply` on the candidate that has the correct file", Problem::remedy);
     }
 
     @Test

@@ -70,7 +70,7 @@ public final class FindingExamples {
                 new DiskCheck(DATA_PATH, 5 * GIB, 2 * GIB, 0, 20 * GIB),
                 new DiskCheck(DATA_PATH, 20 * GIB, 2 * GIB, 0, 20 * GIB),
                 ContainerExportsCheckTest.check("10.77.0.0/24"),
-                new DriftCheck("m2", files("m1", "A = 1"), files("m2", "A = 2")),
+                new DriftCheck("m2", files("m1", "A = 1"), files("m2", "A = 2"), true),
                 new EmergencySavesCheck(List.of(Path.of("/tmp/metadata.mfs.emergency"))),
                 new ExportsCheck(Path.of("/etc/mfs/mfsexports.cfg"), 0),
                 new ChunkserverConfigCheck(

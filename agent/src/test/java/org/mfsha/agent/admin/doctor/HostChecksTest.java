@@ -98,7 +98,16 @@ final class HostChecksTest {
         void reportsOtherMfsmasterThatUsesMasterPorts() {
             Problem finding = onlyFinding(new PortsCheck(List.of(MASTER), 9430, OptionalLong.empty()));
             assertThat(finding.summary()).contains("9421", "mfsmaster 77");
-            assertThat(finding.remedy()).contains("systemctl mask --now --no-reload moosefs-master");
+            assertThat(finding.remedy())
+                    .startsWith("if it is the file system's current master")
+                    .contains("systemctl mask --now --no-reload moosefs-master");
+        }
+
+        @Test
+        void doesNotAdviseStoppingMfsmasterIfAnotherProgramHasItsPort() {
+            var check = new PortsCheck(List.of(new Listener(9421, 5, "nginx")), 9430, OptionalLong.empty());
+
+            assertThat(onlyFinding(check).remedy()).doesNotContain("moosefs-master");
         }
 
         @Test

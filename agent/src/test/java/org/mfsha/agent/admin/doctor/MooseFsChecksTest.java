@@ -181,6 +181,13 @@ final class MooseFsChecksTest {
         }
 
         @Test
+        void doesNotAdviseAppendingToHostsFileIfNameResolvesToAnotherAddress() {
+            var check = new NameResolutionCheck(Optional.of(Inet4Address.ofLiteral("10.77.0.11")), VIRTUAL_IP);
+
+            assertThat(onlyFinding(check).remedy()).doesNotContain(">>");
+        }
+
+        @Test
         void chunkserverConfiguredWithNodeAddressInsteadOfVirtualIpIsCritical() {
             var check = new ChunkserverConfigCheck(
                     Path.of("/etc/mfs/mfschunkserver.cfg"),

@@ -236,6 +236,18 @@ class SyncReplicationTest {
     }
 
     @Test
+    void longWaitIsBlamedOnStrictModeOnlyInThatMode() throws IOException {
+        var leader = new Leader(Mode.ON);
+        long polled = leader.now + 2 * SyncReplication.LONG_WAIT.toNanos();
+        leader.replies.observation = new Observation(polled, Optional.of(leader.now), 0, 0);
+        assertThat(leader.sync.problem(polled).orElseThrow().message()).doesNotContain("SYNCHRONOUS");
+
+        leader.sync.setMode(Mode.STRICT);
+
+        assertThat(leader.sync.problem(polled).orElseThrow().message()).contains("SYNCHRONOUS is strict");
+    }
+
+    @Test
     void rejectsTheSeventeenthStandbyButStillRenewsTheOthers() throws IOException {
         var leader = new Leader(Mode.ON);
         for (int i = STANDBYS.size(); i < ReplyControl.MAX_STANDBYS; i++) {
