@@ -179,7 +179,7 @@ final class ProblemCollectorTest {
     }
 
     @Test
-    void noLeaderReasonWithExternalElectionSaysNothingAboutReadinessOfUnreachableNode() throws UnknownHostException {
+    void noLeaderReasonWithExternalElectionNamesUnreachableCandidate() throws UnknownHostException {
         ClusterConfig internal = cluster();
         var external = new ClusterConfig(internal.self(), internal.nodes(), 9500, ElectionMode.EXTERNAL, 1_200);
 
