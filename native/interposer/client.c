@@ -71,6 +71,16 @@ bool client_awaits_registration(const struct client *client) {
     return client->received == 0 && decode(client->input, 4) == CLTOMA_FUSE_REGISTER;
 }
 
+/* Returns whether mfsmaster has read a request to change a name, but has not offered the reply yet. */
+bool client_awaits_change(const struct client *client) {
+    for (int i = 0; i < MAX_THREADS && client->phase == REGISTERED; i++) {
+        if (records_is_change(client->threads[i].request.type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_registration_reply(struct client *client, struct reply reply) {
     const uint8_t code = client->register_code;
     client->phase = UNREGISTERED;

@@ -20,13 +20,6 @@
 /* mfsmaster itself sends a keep-alive after this time, but only if it has no other output for the connection. */
 #define KEEP_ALIVE_INTERVAL (1000 * MILLISECOND)
 
-/*
- * A connection whose output is held for this long is closed. A held reply may grant the lock on a chunk for 120 s
- * (LOCKTIMEOUT in chunks.c), and the write that follows can take 81 s (writedata.c). mfsmaster could otherwise copy the
- * chunk in the middle of that write. It also gives up commands to chunkservers after 120 s.
- */
-#define MAX_HOLD (35000 * MILLISECOND)
-
 static struct connection connections[MAX_DESCRIPTORS];
 
 /* Returns the connection with this descriptor, or NULL if mfsmaster has not accepted one. */

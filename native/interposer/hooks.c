@@ -135,10 +135,12 @@ EXPORTED int getpeername(int fd, __SOCKADDR_ARG address, socklen_t *length) {
 
 EXPORTED int close(int fd) {
     struct connection *connection = connection_of(fd);
-    if (connection != NULL) {
-        connection_close(connection);
+    if (connection == NULL) {
+        return system_close(fd);
     }
-    return system_close(fd);
+    const bool is_mount = connection->role == CLIENT && connection->client.has_session;
+    connection_close(connection);
+    return is_mount && connection->loan.state != LENT && main_loop_linger(connection) ? 0 : system_close(fd);
 }
 
 EXPORTED ssize_t writev(int fd, const struct iovec *parts, int count) {
@@ -156,6 +158,10 @@ EXPORTED ssize_t read(int fd, void *buffer, size_t capacity) {
         return -1;
     }
     ssize_t length = syscall(SYS_read, (long) fd, buffer, capacity);
+    if (active && length == 1 && main_loop_postpones_signal(fd, *(const uint8_t *) buffer)) {
+        errno = EAGAIN;
+        return -1;
+    }
     if (connection == NULL || length <= 0) {
         return length;
     }

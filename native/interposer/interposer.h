@@ -97,6 +97,13 @@ enum {
 
 #define MILLISECOND INT64_C(1000000)
 
+/*
+ * A connection whose output is held for this long is closed. A held reply may grant the lock on a chunk for 120 s
+ * (LOCKTIMEOUT in chunks.c), and the write that follows can take 81 s (writedata.c). mfsmaster could otherwise copy the
+ * chunk in the middle of that write. It also gives up commands to chunkservers after 120 s.
+ */
+#define MAX_HOLD (35000 * MILLISECOND)
+
 #define LENGTH_OF(array) (sizeof(array) / sizeof *(array))
 
 /* For values that the agent only observes, and that need no ordering. */
@@ -287,6 +294,7 @@ bool entry_parse(const char *line, size_t length, struct entry *entry);
 
 /* client.c */
 bool client_awaits_registration(const struct client *client);
+bool client_awaits_change(const struct client *client);
 void client_scan_input(struct client *client, const uint8_t *bytes, size_t length);
 int64_t client_scan_output(struct client *client, const struct iovec *part);
 
@@ -340,6 +348,8 @@ void loans_receive(int64_t now);
 int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis);
 void main_loop_catch_up(void);
 void main_loop_unpark(struct connection *connection);
+bool main_loop_linger(struct connection *connection);
+bool main_loop_postpones_signal(int fd, uint8_t signal_code);
 
 static inline int64_t later(int64_t version, int64_t other) {
     return version > other ? version : other;

@@ -8,6 +8,9 @@
  */
 #include "interposer.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <signal.h>
 #include <sys/epoll.h>
 
 /* A connection without input for this long is parked. Parking and unparking it costs three system calls. */
@@ -21,14 +24,20 @@
 /* mfsmaster returns to its main loop at least this often, unless it is busy. */
 #define LOOP_INTERVAL (10 * MILLISECOND)
 
-/* The longest time for which a signal waits for the release of the held replies. */
+/* The longest time for which a signal stops new requests. The agent must not take that for a hang. */
 #define MAX_SIGNAL_DELAY (1000 * MILLISECOND)
 
 /*
- * The time that mounts get to read those replies. A mount discards its unread replies if it fails to send a request,
- * and the first reply of a batch causes a new request (mastercomm.c, fs_receive_thread; 3.0.117 to 4.59.2).
+ * The time that mounts get to read the held replies before mfsmaster exits, which resets their connections. A reload
+ * does not depend on it; see main_loop_linger.
  */
 #define READING_TIME (20 * MILLISECOND)
+
+/* The byte that the handler of SIGHUP writes to the signal pipe (main.c, reloadhandle; 3.0.117 to 4.59.2). */
+#define RELOAD_CODE 2
+
+/* The kernel probes a lingering connection after this time without input, and ends it if the host is gone. */
+#define LINGER_PROBE_SECONDS 60
 
 /* The positions of the library's own descriptors, which follow those of mfsmaster. */
 enum { PARKING_POSITION, LOANS_POSITION, AGENT_POSITION };
@@ -52,6 +61,14 @@ static int64_t signal_at;
 /* Whether output is held for which a signal must wait, and the time at which the last such output was sent. */
 static bool has_awaited_output;
 static int64_t awaited_output_at;
+
+static int signal_descriptor = -1;
+
+/* Whether a signal is pending while a client still lacks a reply, which a reload would discard. */
+static bool owes_replies;
+
+/* The times at which the current reload was first postponed, and at which it is tried again; or 0. */
+static int64_t reload_postponed_at, reload_due_at;
 
 /*
  * Reads the acknowledgements if the main loop has not done so for a while. During a long operation, such as a snapshot,
@@ -78,14 +95,43 @@ void main_loop_unpark(struct connection *connection) {
     }
 }
 
+static bool add_to_parking(struct connection *connection) {
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
+    parking = parking < 0 ? epoll_create1(EPOLL_CLOEXEC) : parking;
+    connection->parked = epoll_ctl(parking, EPOLL_CTL_ADD, connection->fd, &event) == 0;
+    return connection->parked;
+}
+
+/*
+ * Ends the output of a connection that mfsmaster has closed, and keeps the socket until the mount closes it too.
+ * Returns false if the caller must close it now.
+ *
+ * A closed socket would answer the next request with a reset. A mount that fails to send discards its unread replies,
+ * and repeats their requests (mastercomm.c, fs_receive_thread; 3.0.117 to 4.59.2). This way it reads them all first.
+ */
+bool main_loop_linger(struct connection *connection) {
+    const int on = 1, seconds = LINGER_PROBE_SECONDS;
+    return setsockopt(connection->fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds) == 0
+        && setsockopt(connection->fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on) == 0
+        && shutdown(connection->fd, SHUT_WR) == 0 && add_to_parking(connection);
+}
+
+/* Discards the requests on a lingering connection, which the mount will repeat, and closes it at their end. */
+static void discard_input(struct connection *connection) {
+    const long length =
+        syscall(SYS_recvfrom, (long) connection->fd, NULL, (long) INT32_MAX, (long) (MSG_TRUNC | MSG_DONTWAIT), 0L, 0L);
+    if (length == 0 || (length < 0 && errno != EAGAIN)) {
+        main_loop_unpark(connection);
+        system_close(connection->fd);
+    }
+}
+
 /* Parks or unparks a connection, and returns whether it is parked. If parking fails, it is polled as usual. */
 static bool update_parking(struct connection *connection, int events, int64_t now) {
     if (events != POLLIN) {
         main_loop_unpark(connection);
     } else if (!connection->parked && now - connection->active_at >= IDLE_TIME) {
-        struct epoll_event event = {.events = EPOLLIN, .data.ptr = connection};
-        parking = parking < 0 ? epoll_create1(EPOLL_CLOEXEC) : parking;
-        connection->parked = epoll_ctl(parking, EPOLL_CTL_ADD, connection->fd, &event) == 0;
+        add_to_parking(connection);
         connection->active_at = now;
     }
     return connection->parked;
@@ -97,6 +143,10 @@ static int wake_parked(struct pollfd *set, int64_t now) {
     int ready = 0;
     for (int i = epoll_wait(parking, events, MAX_WAKEUPS, 0) - 1; i >= 0; i--) {
         struct connection *connection = events[i].data.ptr;
+        if (connection->role == NO_CONNECTION) {
+            discard_input(connection);
+            continue;
+        }
         main_loop_unpark(connection);
         connection->active_at = now;
         if (connection->round == current_round) {
@@ -152,7 +202,25 @@ static bool must_delay_signal(int64_t held_since, int64_t now) {
     if (has_awaited_output || had_awaited_output) {
         awaited_output_at = now;
     }
-    return signal_at != 0 && now - awaited_output_at < READING_TIME && now - signal_at < MAX_SIGNAL_DELAY;
+    return signal_at != 0 && (owes_replies || now - awaited_output_at < READING_TIME)
+        && now - signal_at < MAX_SIGNAL_DELAY;
+}
+
+/*
+ * Returns whether a byte that was read is a reload that mfsmaster must not see, because the wait for the replies has
+ * timed out. The signal is raised again later. After MAX_HOLD, those replies are discarded in any case, and no client
+ * may prevent a change of the exports for ever.
+ */
+bool main_loop_postpones_signal(int fd, uint8_t signal_code) {
+    if (fd != signal_descriptor || signal_code != RELOAD_CODE) {
+        return false;
+    }
+    const int64_t now = clock_nanos(CLOCK_BOOTTIME);
+    const int64_t since = reload_postponed_at != 0 ? reload_postponed_at : now;
+    const bool postpones = owes_replies && now - since < MAX_HOLD;
+    reload_postponed_at = postpones ? since : 0;
+    reload_due_at = postpones ? now + MAX_SIGNAL_DELAY : 0;
+    return postpones;
 }
 
 /*
@@ -167,6 +235,12 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
     struct clearance clearance = agent_clearance();
     nfds_t polled_count = 0, held_count = 0;
     current_round++;
+    signal_descriptor = set[0].fd;
+    owes_replies = false;
+    if (reload_due_at != 0 && clearance.now >= reload_due_at) {
+        reload_due_at = 0;
+        raise(SIGHUP);
+    }
     for (nfds_t i = 0; i < count; i++) {
         struct connection *connection = connection_find(set[i].fd);
         int events = set[i].events;
@@ -184,7 +258,12 @@ int main_loop_poll(struct pollfd *set, nfds_t count, int timeout_millis) {
             if (connection->loan.state == DUE) {
                 loans_lend(connection, &clearance);
             }
-            if (connection->loan.state == DUE || (signal_at != 0 && connection->role == CLIENT)) {
+            if (signal_at != 0 && connection->role == CLIENT) {
+                /* mfsmaster can leave requests that it has read for a later turn (matoclserv.c, matoclserv_parse). */
+                owes_replies = owes_replies || connection->wait != NO_WAIT || client_awaits_change(&connection->client);
+                events &= ~POLLIN;
+            }
+            if (connection->loan.state == DUE) {
                 events &= ~POLLIN;
             }
             if (update_parking(connection, events, clearance.now)) {

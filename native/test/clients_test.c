@@ -4,6 +4,7 @@
  */
 #include "interposer_fixture.h"
 
+#include <signal.h>
 #include <stdarg.h>
 #include <sys/wait.h>
 
@@ -593,6 +594,66 @@ static void full_buffer_keeps_all_entries_in_order(void) {
     CHECK(unwritten() == 0);
 }
 
+/* Reloads */
+
+static void write_reload_code(int number __attribute__((unused))) {
+    CHECK(write(signal_pipe[1], "\002", 1) == 1);
+}
+
+static void request_reload(void) {
+    CHECK(pipe2(signal_pipe, O_NONBLOCK) == 0 && signal(SIGHUP, write_reload_code) != SIG_ERR && raise(SIGHUP) == 0);
+}
+
+/* Runs the main loop for some time, and returns whether mfsmaster has seen the signal. */
+static bool reloads_within(int64_t nanos) {
+    for (const int64_t end = test_time + nanos; test_time < end; test_time += 10 * MILLISECOND) {
+        const int ready = turn();
+        if (ready > (mount->revents != 0) && read(signal_pipe[0], &(char) {0}, 1) == 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void reload_waits_for_a_reply_that_is_held_for_seconds(void) {
+    change(MKDIR, CREATION);
+    request_reload();
+    CHECK(!reloads_within(5 * SECOND));
+    set_condition(0, next_version);
+    CHECK(reloads_within(2 * SECOND) && mount->written == output_end(mount));
+    CHECK(!reloads_within(3 * SECOND));
+}
+
+static void reload_waits_for_a_change_that_mfsmaster_has_only_read(void) {
+    request(mount, MKDIR.type, 1, MKDIR.request);
+    request_reload();
+    CHECK(!reloads_within(SECOND / 2));
+    CHECK(offer(mount, MKDIR.type + 1, 1, MKDIR.reply) && reloads_within(SECOND / 10));
+}
+
+static void client_cannot_postpone_a_reload_for_ever(void) {
+    request(mount, MKDIR.type, 1, MKDIR.request);
+    request_reload();
+    CHECK(!reloads_within(30 * SECOND) && reloads_within(10 * SECOND));
+}
+
+static void slow_mount_can_send_until_it_has_read_all_replies_of_a_closed_connection(void) {
+    const int fd = mount->fd, remote = mount->remote;
+    CHECK(passes_to(mount, GETATTR) && send(remote, "unread", 6, 0) == 6);
+    await_input(fd);
+    CHECK(shutdown(fd, SHUT_WR) == 0 && close(fd) == 0); /* sockets.c, tcpclose */
+    peer_count--;
+    for (int i = 0; i < 3; i++) {
+        CHECK(send(remote, "next", 4, MSG_NOSIGNAL) == 4);
+        await_input(fd);
+        test_time += MAX_SIGNAL_DELAY;
+        CHECK(turn() == 0);
+    }
+    CHECK(receive_all(mount, received) > 0 && recv(remote, received, 1, 0) == 0 && close(remote) == 0);
+    await_input(fd);
+    CHECK(turn() == 0 && fcntl(fd, F_GETFD) < 0);
+}
+
 static void run(const char *name, void (*test)(void)) {
     char directory[] = "/tmp/mfsha-interposer-XXXXXX";
     printf("%s\n", name);
@@ -657,5 +718,9 @@ int main(void) {
     RUN(entry_is_written_after_its_record_and_before_mfsmaster_waits);
     RUN(entry_is_written_before_any_output_that_can_depend_on_it);
     RUN(full_buffer_keeps_all_entries_in_order);
+    RUN(reload_waits_for_a_reply_that_is_held_for_seconds);
+    RUN(reload_waits_for_a_change_that_mfsmaster_has_only_read);
+    RUN(client_cannot_postpone_a_reload_for_ever);
+    RUN(slow_mount_can_send_until_it_has_read_all_replies_of_a_closed_connection);
     return 0;
 }

@@ -28,6 +28,7 @@ static int read_test_clock(clockid_t clock __attribute__((unused)), struct times
 
 #define TIMEOUT_MILLIS 60000
 #define MAX_PEERS 4
+#define MAX_TEST_DESCRIPTORS 1024
 #define MAX_MESSAGES 2048
 #define STREAM_BYTES (1 << 21)
 #define UNLIMITED (SIZE_MAX / 2)
@@ -90,6 +91,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 
 static struct link agent;
 static int listeners[CHUNKSERVER + 1]; /* by role; that of AGENT is unused */
+static int signal_pipe[2]; /* if a test creates it, it replaces the first listener in the main loop */
 static int standby_sockets[2];
 static uint64_t standby_keys[2][2];
 static FILE *entries;
@@ -150,6 +152,7 @@ static size_t output_end(const struct peer *peer) {
 /* Runs one turn of mfsmaster's main loop, and returns the result of its poll. Reading is left to the caller. */
 static int turn_within(int timeout_millis) {
     struct pollfd set[2 + MAX_PEERS] = {{listeners[CLIENT], POLLIN, 0}, {listeners[CHUNKSERVER], POLLIN, 0}};
+    set[0].fd = signal_pipe[0] > 0 ? signal_pipe[0] : set[0].fd;
     for (int i = 0; i < peer_count; i++) {
         bool has_output = peers[i].written < output_end(&peers[i]);
         set[2 + i] = (struct pollfd) {peers[i].fd, has_output ? POLLIN | POLLOUT : POLLIN, POLLNVAL};
@@ -330,6 +333,12 @@ static inline void enqueue(struct peer *peer, const char *name, uint64_t chunk, 
 static inline void reset(void) {
     for (int i = 0; i < 2; i++) {
         CHECK(close(peers[i].remote) == 0 && close(peers[i].fd) == 0 && close(standby_sockets[i]) == 0);
+    }
+    for (struct connection *closed = connections; closed < connections + MAX_TEST_DESCRIPTORS; closed++) {
+        if (closed->role == NO_CONNECTION && closed->parked) {
+            main_loop_unpark(closed);
+            CHECK(close(closed->fd) == 0);
+        }
     }
     for (int role = METALOGGER; role <= CHUNKSERVER; role++) {
         CHECK(close(listeners[role]) == 0);
