@@ -172,7 +172,7 @@ final class ProblemCollector {
                     case MAINTENANCE -> "when the work is done, run `mfsha maintenance " + name + " off`";
                     case NO_RESOURCES -> "run `df`, `df -i` and `systemctl status mfsha` on " + name;
                     case NO_LINK, NO_SECONDARY_LINK, ISOLATED -> "run `ip link` on " + name + ", and check its network";
-                    case PORTS_IN_USE -> "find the other process with `ss -ltnp` on " + name;
+                    case PORTS_IN_USE -> "find the other process with `ss -tanp` on " + name;
                     case CLOCK_WRONG -> "run `timedatectl` on " + name + ", and synchronize its clock";
                     case MOOSEFS_OUTDATED -> "install the leader's version of MooseFS on " + name;
                     case DEGRADED -> "solve the other problems of " + name;

@@ -89,7 +89,7 @@ final class ProblemCollectorTest {
                         .flatMap(cold -> ProblemCollector.ofNodes(List.of(leader("a"), cold), 9430).stream())
                         .map(Problem::remedy))
                 .containsExactly(
-                        "find the other process with `ss -ltnp` on b",
+                        "find the other process with `ss -tanp` on b",
                         "if this persists, read `journalctl -u mfsha` on b");
     }
 

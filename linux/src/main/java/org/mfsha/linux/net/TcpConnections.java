@@ -45,7 +45,17 @@ public final class TcpConnections {
     private static final short NLM_F_REQUEST_ACK = 5;
     private static final byte TCP_ESTABLISHED = 1;
     private static final byte TCP_LISTEN = 10;
+    private static final int ALL_STATES_BUT_LISTEN = ~(1 << TCP_LISTEN);
     private static final long NO_COOKIE = -1;
+
+    /** The offset of idiag_family in a reply, and the length of its struct inet_diag_sockid. */
+    private static final int FAMILY_OFFSET = 16;
+
+    private static final int ID_BYTES = 48;
+
+    /** The most sockets that {@link #resetAt} destroys in one call. */
+    private static final int MAX_RESETS = 1024;
+
     /**
      * Offsets of idiag_state, id.idiag_sport, id.idiag_src and id.idiag_cookie in a struct inet_diag_msg that follows
      * its struct nlmsghdr.
@@ -127,12 +137,17 @@ public final class TcpConnections {
      */
     private static void dump(Netlink kernel, byte family, byte state, int port, Netlink.ReplyHandler handler)
             throws IOException {
+        dumpStates(kernel, family, 1 << state, port, handler);
+    }
+
+    private static void dumpStates(Netlink kernel, byte family, int states, int port, Netlink.ReplyHandler handler)
+            throws IOException {
         kernel.dump(
                 Netlink.request(REQUEST_BYTES, SOCK_DIAG_BY_FAMILY, Netlink.REQUEST_DUMP)
                         .put(family)
                         .put((byte) IPPROTO_TCP)
                         .putShort((short) 0)
-                        .putInt(1 << state)
+                        .putInt(states)
                         .order(ByteOrder.BIG_ENDIAN)
                         .putChar((char) port),
                 handler);
@@ -275,6 +290,36 @@ public final class TcpConnections {
      */
     public static boolean reset(Connection connection) throws IOException {
         return destroy(connection, false);
+    }
+
+    /**
+     * Resets the IPv4 and IPv6 connections that have a local port, in any state. Older kernels cannot remove one that
+     * is in TIME_WAIT. Has the same requirements as {@link #stopListening}.
+     *
+     * @return the number of connections that were reset
+     */
+    public static int resetAt(int localPort) throws IOException {
+        List<ByteBuffer> requests = new ArrayList<>();
+        int count = 0;
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            for (byte family : new byte[] {AF_INET, AF_INET6}) {
+                dumpStates(kernel, family, ALL_STATES_BUT_LISTEN, localPort, socket -> {
+                    if (socket.order(ByteOrder.BIG_ENDIAN).getChar(PORT_OFFSET) == localPort
+                            && requests.size() < MAX_RESETS) {
+                        requests.add(Netlink.request(REQUEST_BYTES, SOCK_DESTROY, NLM_F_REQUEST_ACK)
+                                .put(socket.get(FAMILY_OFFSET))
+                                .put((byte) IPPROTO_TCP)
+                                .putShort((short) 0)
+                                .putInt(-1)
+                                .put(socket.slice(PORT_OFFSET, ID_BYTES))); // Its cookie excludes any other socket.
+                    }
+                });
+            }
+            for (ByteBuffer request : requests) {
+                count += isSuccess(kernel.query(request)) ? 1 : 0;
+            }
+        }
+        return count;
     }
 
     /** The state is checked because the kernel returns the listener if a connection does not exist (inet_diag.c). */

@@ -13,15 +13,40 @@ final class HostListeners implements MasterListeners {
     private final MasterEndpoint endpoint;
     private final MasterPorts ports;
     private final ClientPort clientPort;
+    private final PortClaims claims;
 
-    HostListeners(MasterEndpoint endpoint, ClientPort clientPort) {
+    /** The ports that mfsmaster may bind at other addresses than the virtual IP, where connections can have them. */
+    private final Set<Integer> exposedPorts;
+
+    HostListeners(MasterEndpoint endpoint, ClientPort clientPort, PortClaims claims, boolean hasSeveralVirtualIps) {
         this.endpoint = endpoint;
         this.ports = endpoint.ports();
         this.clientPort = clientPort;
+        this.claims = claims;
+        this.exposedPorts =
+                hasSeveralVirtualIps ? Set.of(ports.metaloggers(), ports.clients()) : Set.of(ports.metaloggers());
     }
 
     @Override
     public Optional<String> portsInUse() throws IOException {
+        Optional<String> listener = otherListener();
+        return listener.isPresent() ? listener : claimPorts();
+    }
+
+    private Optional<String> claimPorts() throws IOException {
+        Set<Integer> used = new TreeSet<>();
+        for (int port : ports.all()) {
+            if (!claims.claim(port) && exposedPorts.contains(port) && !claims.claimByForce(port)) {
+                used.add(port);
+            }
+        }
+        return used.isEmpty()
+                ? Optional.empty()
+                : Optional.of("a socket that does not listen has the local ports " + used + " of this host: find it"
+                        + " with `ss -tanp`, and add mfsmaster's ports to net.ipv4.ip_local_reserved_ports");
+    }
+
+    private Optional<String> otherListener() throws IOException {
         Set<Integer> used = new TreeSet<>();
         if (clientPort.isInUse()) {
             used.add(ports.clients());

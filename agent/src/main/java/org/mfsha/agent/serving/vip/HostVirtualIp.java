@@ -32,17 +32,19 @@ final class HostVirtualIp {
         var firewall = new HostFirewall(configs, table, clientPort, connections);
         var announcements =
                 new HostAnnouncements(new Announcer(configs, ports.clients(), known), connections, firewall);
+        var claims = new PortClaims();
         Closeable cleanup = () -> {
             synchronized (firewall) { // No other thread may change the rules in between.
                 announcements.close();
                 removeRouting(firewallProbe); // First, so that no test creates the table again.
                 firewall.close();
                 clientPort.reserve();
+                claims.close();
             }
         };
         return new VirtualIp(
                 endpoint,
-                new HostListeners(endpoint, clientPort),
+                new HostListeners(endpoint, clientPort, claims, addresses.size() > 1),
                 connections,
                 firewall,
                 announcements,

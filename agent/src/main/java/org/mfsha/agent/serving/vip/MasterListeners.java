@@ -7,8 +7,8 @@ import org.mfsha.linux.net.Listeners;
 /** Examines and frees the sockets that listen on mfsmaster's ports on this host. Thread-safe. */
 public interface MasterListeners {
     /**
-     * Checks whether another program is listening on mfsmaster's ports. Must not be called while mfsha's own mfsmaster
-     * is listening.
+     * Checks whether another socket would prevent mfsmaster from listening. Also takes its ports away from outgoing
+     * connections; see {@link PortClaims}. Must not be called while mfsha's own mfsmaster is listening.
      *
      * @return a message for the operator, or empty if the ports are free
      */

@@ -10,11 +10,15 @@ import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.mfsha.agent.cluster.KnownConnections;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.master.standby.PrivateHost;
@@ -112,6 +116,74 @@ final class HostVirtualIpIT {
                 }
             }
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9419, INET, false", "9419, INET6, false", "9419, INET, true", "9421, INET, false"})
+    void masterCanListenAlthoughAnOutgoingConnectionHadItsPort(
+            int port, StandardProtocolFamily family, boolean timeWait) throws Exception {
+        host.run(() -> {
+            try (var server = new ServerSocket(80);
+                    var outgoing = SocketChannel.open(family);
+                    VirtualIp virtualIp = openTwo()) {
+                connectFrom(port, outgoing);
+                if (timeWait) {
+                    outgoing.socket().close();
+                    server.accept().close();
+                }
+                assertThatThrownBy(() -> new ServerSocket(port).close()).isInstanceOf(BindException.class);
+
+                assertThat(virtualIp.listeners().portsInUse()).isEmpty();
+
+                new ServerSocket(port).close();
+            }
+        });
+    }
+
+    @Test
+    void outgoingConnectionCannotGetAPortOfTheMasterAfterTheCheck() throws Exception {
+        host.run(() -> {
+            try (var _ = new ServerSocket(80);
+                    var outgoing = SocketChannel.open();
+                    VirtualIp virtualIp = open(host.virtualIp())) {
+                assertThat(virtualIp.listeners().portsInUse()).isEmpty();
+
+                assertThatThrownBy(() -> connectFrom(9419, outgoing)).isInstanceOf(BindException.class);
+            }
+        });
+    }
+
+    @Test
+    void connectionThatDoesNotObstructTheMasterIsKept() throws Exception {
+        host.run(() -> {
+            try (var _ = new ServerSocket(80);
+                    var outgoing = SocketChannel.open();
+                    VirtualIp virtualIp = open(host.virtualIp())) {
+                connectFrom(9421, outgoing);
+
+                assertThat(virtualIp.listeners().portsInUse()).isEmpty();
+
+                outgoing.socket().getOutputStream().write(1);
+            }
+        });
+    }
+
+    @Test
+    void socketThatCannotBeResetIsReported() throws Exception {
+        host.run(() -> {
+            try (var bound = SocketChannel.open();
+                    VirtualIp virtualIp = open(host.virtualIp())) {
+                bound.bind(new InetSocketAddress(9419));
+
+                assertThat(virtualIp.listeners().portsInUse().orElse("")).contains("local ports [9419]");
+            }
+        });
+    }
+
+    /** Lets the kernel choose the port, because it keeps an explicitly bound one even after a reset. */
+    private static void connectFrom(int port, SocketChannel socket) throws IOException {
+        shell("echo " + port + " " + port + " >/proc/sys/net/ipv4/ip_local_port_range");
+        socket.connect(new InetSocketAddress(OWN_ADDRESS.getAddress(), 80));
     }
 
     /** The automatic repetitions do not disturb the count, because virtual threads run outside the namespace. */
