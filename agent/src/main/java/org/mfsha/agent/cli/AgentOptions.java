@@ -1,8 +1,11 @@
 package org.mfsha.agent.cli;
 
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.mfsha.agent.cli.setup.NodeLeave;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
@@ -13,6 +16,7 @@ import org.mfsha.agent.control.ControlException;
 import org.mfsha.agent.control.OperationType;
 import org.mfsha.agent.status.RiskRule;
 import org.mfsha.agent.status.Status;
+import org.mfsha.linux.net.SocketOwners;
 import picocli.CommandLine.Option;
 
 /**
@@ -73,6 +77,24 @@ final class AgentOptions {
             return new RiskRule(status, reader.readIsExternal(configFile), reader.readIsStrict(configFile));
         } catch (ConfigException e) {
             throw new CommandException(ExitStatus.CONFIGURATION, e);
+        }
+    }
+
+    /** Fails if the operator is logged in at a virtual IP. A command calls this before it moves that address away. */
+    void requireLoginAtOwnAddress() throws CommandException {
+        Optional<InetAddress> address;
+        try {
+            address = SocketOwners.loginAddress(ProcessHandle.current(), new ConfigReader().readVirtualIps(configFile));
+        } catch (ConfigException | IOException _) {
+            return; // This check only protects the login, so its own failure must not prevent a switchover.
+        }
+        if (address.isPresent()) {
+            throw new CommandException(
+                    ExitStatus.FAILED,
+                    "refused, because you are logged in at the virtual IP "
+                            + address.get().getHostAddress()
+                            + ", so your session would hang when that address moves: log in at this host's own"
+                            + " address, and repeat the command");
         }
     }
 

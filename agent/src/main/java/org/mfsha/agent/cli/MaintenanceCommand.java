@@ -2,9 +2,11 @@ package org.mfsha.agent.cli;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.mfsha.agent.control.Api;
 import org.mfsha.agent.status.Disruption;
 import org.mfsha.agent.status.Risk;
+import org.mfsha.agent.status.RiskRule;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,7 +49,11 @@ final class MaintenanceCommand extends AgentCommand {
         var request = new Api.SetMaintenance(node, state.equals("on"), CurrentUser.name(), reason);
         var disruption = new Disruption.Maintenance(node);
         if (request.enabled()) {
-            outage.check(agent.risks().risksOf(disruption));
+            RiskRule rule = agent.risks();
+            outage.check(rule.risksOf(disruption));
+            if (rule.status().leader().equals(Optional.of(node))) {
+                agent.requireLoginAtOwnAddress();
+            }
         }
         agent.executeWithProgress(out(), Api.MAINTENANCE, request, TIMEOUT);
         List<Risk> risks = request.enabled() ? agent.risks().risksOf(disruption) : List.of();

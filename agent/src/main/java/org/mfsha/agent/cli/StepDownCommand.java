@@ -69,6 +69,7 @@ final class StepDownCommand extends AgentCommand {
         var polling = new Polling(out(), WAIT_TIMEOUT);
         Clearance clearance = awaitClearance(config, polling);
         if (clearance.needsSwitchover()) {
+            agent.requireLoginAtOwnAddress();
             var request = new Api.Switchover(Optional.empty(), /* force= */ false, /* dryRun= */ false);
             out().println(agent.request(Api.SWITCHOVER, request, SWITCHOVER_TIMEOUT));
             clearance = awaitClearance(config, polling); // The new leader has to grant the permit again.

@@ -31,6 +31,9 @@ final class SwitchoverCommand extends AgentCommand {
 
     @Override
     public Integer call() throws CommandException {
+        if (!dryRun) {
+            agent.requireLoginAtOwnAddress();
+        }
         agent.executeWithProgress(out(), Api.SWITCHOVER, new Api.Switchover(target, force, dryRun), TIMEOUT);
         if (dryRun) {
             out().println("""

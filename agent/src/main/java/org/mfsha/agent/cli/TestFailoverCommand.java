@@ -40,6 +40,7 @@ final class TestFailoverCommand extends AgentCommand {
 
     @Override
     public Integer call() throws CommandException, IOException, InterruptedException {
+        agent.requireLoginAtOwnAddress();
         Status status = statusWithLeader();
         String leader = status.leader().orElseThrow();
         String virtualIp = status.virtualIp()

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.replica.SynchronousStandbys;
 import org.mfsha.moosefs.config.MasterConfigFile;
@@ -177,6 +178,13 @@ public final class ConfigReader {
     /** Returns whether {@code SYNCHRONOUS} is {@code strict}. Validates only that key. */
     public boolean readIsStrict(Path file) throws ConfigException {
         return readPart(file, Key.SYNCHRONOUS).value(Key.SYNCHRONOUS) == SynchronousStandbys.Mode.STRICT;
+    }
+
+    /** Returns the addresses in {@code VIRTUAL_IP}, skipping invalid ones. Validates no other key. */
+    public List<Inet4Address> readVirtualIps(Path file) throws ConfigException {
+        return Stream.of(readPart(file, Key.VIRTUAL_IP).value(Key.VIRTUAL_IP).split(",", -1))
+                .flatMap(entry -> ValueType.parseIpv4(entry.strip().replaceFirst("/.*", "")).stream())
+                .toList();
     }
 
     /** Returns the default paths for restoring metadata on a host that has no configuration file. */

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,6 +97,18 @@ final class StepDownTest {
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString()).endsWith("w1 can now be restarted safely" + System.lineSeparator());
+    }
+
+    @Test
+    void refusesToSwitchOverIfTheOperatorIsLoggedInAtTheVirtualIp() throws Exception {
+        Files.writeString(config, Files.readString(config) + "VIRTUAL_IP = 127.0.0.104/8\n");
+        Status leader = RiskExamples.status("m1", HEALTHY);
+        try (var sshd = new ServerSocket(0);
+                var _ = new Socket("127.0.0.104", sshd.getLocalPort(), InetAddress.ofLiteral("127.0.0.1"), 0);
+                var _ = sshd.accept()) {
+            assertThat(stepDown(permitting(() -> leader), "--agent-only")).isEqualTo(ExitStatus.FAILED);
+        }
+        assertThat(err.toString()).contains("you are logged in at the virtual IP 127.0.0.104");
     }
 
     @Test

@@ -1,6 +1,9 @@
 package org.mfsha.linux.net;
 
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -11,7 +14,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.mfsha.linux.net.TcpConnections.Connection;
 
 /**
@@ -50,6 +55,28 @@ public final class SocketOwners {
         return found;
     }
 
+    /**
+     * Returns one of the given addresses at which a process or one of its ancestors has accepted a connection, as sshd
+     * has for a login. Unlike SSH_CONNECTION, this survives sudo and su. The first process does not count, because
+     * systemd keeps the sockets that it has accepted for any service.
+     */
+    public static Optional<InetAddress> loginAddress(ProcessHandle process, List<Inet4Address> addresses)
+            throws IOException {
+        Set<String> sockets = new HashSet<>();
+        for (Optional<ProcessHandle> next = Optional.of(process);
+                next.isPresent() && next.get().pid() > 1;
+                next = next.get().parent()) {
+            sockets.addAll(heldBy(Path.of("/proc", Long.toString(next.get().pid())), _ -> true));
+        }
+        for (InetSocketAddress local :
+                TcpConnections.establishedAt(addresses, inode -> sockets.contains(linkTarget(inode)))) {
+            if (!TcpConnections.listening(Set.of(local.getPort())).isEmpty()) {
+                return Optional.of(local.getAddress());
+            }
+        }
+        return Optional.empty();
+    }
+
     private static String programOf(Path process) {
         String path = target(process.resolve("exe")).replace(DELETED, "");
         return path.substring(path.lastIndexOf('/') + 1);
@@ -67,11 +94,15 @@ public final class SocketOwners {
 
     /** Returns those of the sockets, given as {@link #linkTarget}, that a process has open. */
     static List<String> heldBy(Path process, Set<String> sockets) {
+        return heldBy(process, sockets::contains);
+    }
+
+    private static List<String> heldBy(Path process, Predicate<String> filter) {
         List<String> held = new ArrayList<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
             for (Path descriptor : descriptors) {
                 String target = target(descriptor);
-                if (sockets.contains(target)) {
+                if (filter.test(target)) {
                     held.add(target);
                 }
             }

@@ -125,6 +125,33 @@ public final class TcpConnections {
         return found;
     }
 
+    /**
+     * Returns the local endpoints of the established connections from other addresses to any of the given ones.
+     * Includes IPv6 sockets with mapped addresses.
+     *
+     * @param filter selects the sockets by their inode numbers
+     */
+    static List<InetSocketAddress> establishedAt(List<Inet4Address> local, Predicate<Long> filter) throws IOException {
+        List<InetSocketAddress> found = new ArrayList<>();
+        try (Netlink kernel = Netlink.open(Netlink.SOCK_DIAG)) {
+            for (byte family : new byte[] {AF_INET, AF_INET6}) {
+                int addressBytes = family == AF_INET ? IPV4_BYTES : IPV6_BYTES;
+                dump(kernel, family, TCP_ESTABLISHED, 0, socket -> {
+                    long inode = Integer.toUnsignedLong(socket.getInt(INODE_OFFSET));
+                    InetSocketAddress near = endpoint(socket, ADDRESS_OFFSET, addressBytes, PORT_OFFSET);
+                    InetSocketAddress far =
+                            endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, addressBytes, PORT_OFFSET + Short.BYTES);
+                    if (filter.test(inode)
+                            && local.stream().anyMatch(near.getAddress()::equals)
+                            && !far.getAddress().equals(near.getAddress())) {
+                        found.add(near);
+                    }
+                });
+            }
+        }
+        return found;
+    }
+
     private static InetSocketAddress remoteEndpoint(ByteBuffer socket) throws UnknownHostException {
         return endpoint(socket, ADDRESS_OFFSET + IPV6_BYTES, IPV4_BYTES, PORT_OFFSET + Short.BYTES);
     }
