@@ -55,6 +55,17 @@ public record HostNetwork(String hostName, Host host, NameResolver resolver, Add
                 .filter(address -> !address.isLoopbackAddress());
     }
 
+    /**
+     * Returns whether other hosts may know this host's name by one of the addresses. A loopback address, which Debian
+     * writes into /etc/hosts, hides the entry in DNS. The name may then point to any address of this host.
+     */
+    boolean nameMayPointTo(List<Inet4Address> candidates) {
+        return resolver.resolve(hostName)
+                .filter(address -> !address.isLoopbackAddress())
+                .map(candidates::contains)
+                .orElseGet(() -> candidates.stream().anyMatch(host::hasAddress));
+    }
+
     /** Returns the address of this host whose subnet contains the given address. */
     Optional<AssignedAddress> networkOf(Inet4Address address) {
         return addresses().stream()

@@ -129,10 +129,7 @@ public final class SetupReport {
         if (first.awaitsAdoption()) {
             BootEdit.required(config).ifPresent(steps::add);
             HostNetwork network = HostNetwork.ofThisHost();
-            if (network.resolver()
-                    .resolve(network.hostName())
-                    .filter(config.virtualIpAddresses()::contains)
-                    .isPresent()) {
+            if (network.nameMayPointTo(config.virtualIpAddresses())) {
                 steps.add("Point the name " + network.hostName() + " to "
                         + config.cluster().self().masterAddress().getHostAddress()
                         + " in DNS or /etc/hosts, because its old address will move between the hosts."
