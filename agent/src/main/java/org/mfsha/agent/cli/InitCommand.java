@@ -40,8 +40,16 @@ final class InitCommand extends BaseCommand {
     @Parameters(
             paramLabel = "HOST",
             description = "another host that can run mfsmaster, as NAME or NAME@ADDRESS; it and the witnesses are "
-                    + "set up over ssh, as root")
+                    + "set up over ssh")
     private List<String> hosts = List.of();
+
+    @Option(
+            names = "--ssh-user",
+            paramLabel = "USER",
+            defaultValue = "root",
+            description = "user who logs in to the other hosts; any other than root uses sudo there, which may ask "
+                    + "for a password (default: ${DEFAULT-VALUE})")
+    private String sshUser;
 
     @Option(names = "--dry-run", description = "only check the hosts and show the changes")
     private boolean dryRun;
@@ -129,13 +137,14 @@ final class InitCommand extends BaseCommand {
         List<String> others =
                 hosts.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
         List<String> all = Stream.concat(others.stream(), witnesses.stream()).toList();
+        ClusterSetup.requireNodeNames(all);
         if (ClusterSetup.isComplete(setupOptions.configFile(), all)) {
             print("The cluster is already set up, so no host was changed. See `mfsha status`.");
             return;
         }
         HostSetup local = HostSetup.ofFirstNode(
                 setupOptions.configFile(), ClusterInit.settings(HostNetwork.ofThisHost(), options(others)));
-        try (var setup = new ClusterSetup(local, all, this::print)) {
+        try (var setup = new ClusterSetup(local, all, sshUser, this::print)) {
             boolean hasChanges = setup.check();
             if (dryRun) {
                 print(DRY_RUN);

@@ -32,9 +32,10 @@ public final class ClusterSetup implements AutoCloseable {
      * Creates the setup without connecting to any host yet.
      *
      * @param specs the other nodes as the operator has named them, each as {@code NAME} or {@code NAME@ADDRESS}
+     * @param user the user who logs in to them; any other than root uses sudo
      * @param output receives messages for the operator
      */
-    public ClusterSetup(HostSetup local, List<String> specs, Consumer<String> output)
+    public ClusterSetup(HostSetup local, List<String> specs, String user, Consumer<String> output)
             throws IOException, SetupException {
         this.local = local;
         this.output = output;
@@ -51,7 +52,29 @@ public final class ClusterSetup implements AutoCloseable {
                 JoinToken.of(config, local.node().settings(), local.node().key());
         for (Node peer : config.cluster().peers()) {
             others.add(new SshHost(
-                    peer.name(), sshHost(peer, specs), config.source().file(), token.forNode(peer)));
+                    peer.name(),
+                    SshHost.Login.as(user),
+                    sshHost(peer, specs),
+                    config.source().file(),
+                    token.forNode(peer)));
+        }
+    }
+
+    /**
+     * Refuses {@code NAME@ADDRESS} where the operator has probably meant ssh's {@code USER@HOST}: if it is a host name
+     * that does not contain the node's name, or if several hosts have the same name.
+     */
+    public static void requireNodeNames(List<String> specs) throws SetupException {
+        for (String spec : specs) {
+            String name = ClusterInit.nameOf(spec);
+            String host = spec.substring(spec.indexOf('@') + 1);
+            boolean isOtherName = host.matches("[A-Za-z][^:+]*") && !host.contains(name);
+            boolean isRepeated = specs.stream().anyMatch(other -> other.startsWith(name + "@") && !other.equals(spec));
+            if (spec.contains("@") && (isOtherName || isRepeated)) {
+                throw new SetupException(spec + " would name the node " + name + ". To log in as " + name
+                        + ", use --ssh-user " + name + ". Specify each host as NAME, or as NAME@ADDRESS with its own"
+                        + " name and IP address, such as m2@10.77.0.12");
+            }
         }
     }
 

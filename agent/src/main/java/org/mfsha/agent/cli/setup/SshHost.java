@@ -5,11 +5,13 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.status.ProgramVersion;
 import org.mfsha.agent.workers.Failures;
@@ -19,6 +21,9 @@ import org.mfsha.linux.Processes;
 /**
  * Sets up another host through a {@link SetupSession}. All stages share one ssh connection, so ssh asks only once for a
  * password or about an unknown host key. It does that on the terminal, and the operator's ssh configuration applies.
+ *
+ * <p>Any other user than root runs the session with sudo. If sudo needs a password, it prints a message of the session
+ * as its prompt, and reads the password from the connection.
  */
 final class SshHost implements SetupHost, AutoCloseable {
     /** Includes the time in which the operator enters a password. */
@@ -29,15 +34,39 @@ final class SshHost implements SetupHost, AutoCloseable {
     private static final int COMMAND_NOT_FOUND = 127;
     private static final int SSH_FAILED = 255;
 
+    private static final String PASSWORD_REQUEST = "password";
+
     private final String name;
+    private final Login login;
     private final String destination;
     private final Path configFile;
     private final JoinToken token;
     private Optional<Process> process = Optional.empty();
 
-    SshHost(String name, String host, Path configFile, JoinToken token) {
+    /**
+     * The way to log in.
+     *
+     * @param program the command of the ssh client
+     * @param passwords asks the operator for a password with the given prompt; returns empty if that is not possible
+     */
+    record Login(String program, String user, Function<String, Optional<char[]>> passwords) {
+        /** Returns a login that asks on the terminal. */
+        static Login as(String user) {
+            return new Login(
+                    "ssh",
+                    user,
+                    prompt -> Optional.ofNullable(System.console()).map(console -> console.readPassword("%s", prompt)));
+        }
+
+        boolean needsSudo() {
+            return !user.equals("root");
+        }
+    }
+
+    SshHost(String name, Login login, String host, Path configFile, JoinToken token) {
         this.name = name;
-        this.destination = "root@" + host;
+        this.login = login;
+        this.destination = login.user() + "@" + host;
         this.configFile = configFile.toAbsolutePath();
         this.token = token;
     }
@@ -58,17 +87,35 @@ final class SshHost implements SetupHost, AutoCloseable {
     }
 
     private void connect() throws SetupException, InterruptedException {
+        String command = login.needsSudo()
+                ? "sudo -S -p '\n" + SetupSession.PREFIX + PASSWORD_REQUEST + "\n' mfsha setup-session 2>&1"
+                : "mfsha setup-session";
         var ssh = new ProcessBuilder(
-                "ssh", "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", destination, "mfsha setup-session");
+                login.program(), "-T", "-oConnectTimeout=20", "-oServerAliveInterval=15", "--", destination, command);
         try {
             process = Optional.of(Processes.start(ssh.redirectError(ProcessBuilder.Redirect.INHERIT)));
         } catch (IOException e) {
             throw new SetupException("could not run ssh (" + e.getMessage() + "): install OpenSSH's client", e);
         }
         String version = exchange(Optional.empty());
+        for (String note = ""; login.needsSudo() && version.equals(PASSWORD_REQUEST); note = "Wrong password. ") {
+            sendPassword(note + "Password of " + destination + " for sudo: ");
+            version = exchange(Optional.empty());
+        }
         if (!version.equals(ProgramVersion.get())) {
             throw new SetupException("mfsha " + version + " is installed: install version " + ProgramVersion.get());
         }
+    }
+
+    private void sendPassword(String prompt) throws SetupException {
+        char[] password = login.passwords()
+                .apply(prompt)
+                .orElseThrow(() -> new SetupException("sudo needs the password of " + destination
+                        + ": run this command on a terminal, without redirecting its input or output"));
+        var out = new PrintWriter(process.orElseThrow().outputWriter(StandardCharsets.UTF_8));
+        out.println(password);
+        out.flush(); // If that fails, the input ends too.
+        Arrays.fill(password, '\0');
     }
 
     /** Sends the request, if there is one, and returns the next message. A pipe has no timeout of its own. */
@@ -103,10 +150,11 @@ final class SshHost implements SetupHost, AutoCloseable {
             case COMMAND_NOT_FOUND -> "mfsha is not installed: install its package on that host";
             case USAGE_ERROR -> "an older mfsha is installed: install version " + ProgramVersion.get();
             case SSH_FAILED ->
-                "could not log in: make sure that `ssh " + destination + "` works, or see "
-                        + Guide.OPERATIONS.section("Set up a cluster without ssh");
+                "could not log in: make sure that `ssh " + destination + "` works, name another user with --ssh-user,"
+                        + " or see " + Guide.OPERATIONS.section("Set up a cluster without ssh");
             default ->
-                "ssh has ended with status " + exitStatus + ": make sure that `ssh " + destination
+                "ssh has ended with status " + exitStatus + ": make sure that `ssh "
+                        + (login.needsSudo() ? "-t " + destination + " sudo" : destination)
                         + " mfsha --version` works";
         };
     }
