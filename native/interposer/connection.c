@@ -80,7 +80,8 @@ static int64_t scan_message(struct connection *connection, const struct iovec *p
     const int64_t version = client_scan_output(&connection->client, part);
     if (connection->client.has_session && !had_session) {
         const uint64_t session = connection->client.session;
-        STORE(registrations->peers[session % PEER_SLOTS], session / PEER_SLOTS << PEER_BITS | (uint64_t) connection->peer);
+        const uint64_t slot = session / PEER_SLOTS << PEER_BITS | (uint64_t) connection->peer;
+        STORE(registrations->peers[session % PEER_SLOTS], slot);
         loans_on_session(connection, end);
     }
     return version;

@@ -85,11 +85,15 @@ public enum LockingService {
     public static void awaitRecorded(Host node, Path mountPoint)
             throws IOException, InterruptedException, TimeoutException {
         Path ledger = node.var("mfsha").resolve("local-mounts");
-        String recorded = mountPoint.toString().substring(0, Math.min(80, mountPoint.toString().length()));
+        String recorded = mountPoint
+                .toString()
+                .substring(0, Math.min(80, mountPoint.toString().length()));
         Await.until(
                 node.name() + " to record its mount",
                 TIMEOUT,
                 () -> Files.exists(ledger)
-                        && Files.readString(ledger).replaceFirst("\"former\".*", "").contains(recorded));
+                        && Files.readString(ledger)
+                                .replaceFirst("\"former\".*", "")
+                                .contains(recorded));
     }
 }

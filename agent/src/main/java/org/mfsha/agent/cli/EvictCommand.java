@@ -79,7 +79,9 @@ final class EvictCommand extends AgentCommand {
             return List.of();
         }
         try {
-            return Stream.of(InetAddress.getAllByName(host)).map(Addresses::format).toList();
+            return Stream.of(InetAddress.getAllByName(host))
+                    .map(Addresses::format)
+                    .toList();
         } catch (UnknownHostException _) {
             throw usageError(host + " is neither a node nor a known host name; give its IP address");
         }

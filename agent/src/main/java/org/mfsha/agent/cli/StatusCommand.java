@@ -50,8 +50,10 @@ final class StatusCommand extends AgentCommand {
             description = "refresh the status every second until interrupted with Ctrl-C")
     private boolean watch;
 
-    @Option(names = "--wait", description = "first wait for up to a day until a master serves, and then until it has released the locks"
-                    + " that this host held before its last reboot")
+    @Option(
+            names = "--wait",
+            description = "first wait for up to a day until a master serves, and then until it has released"
+                    + " the locks that this host held before its last reboot")
     private boolean wait;
 
     @Override

@@ -337,7 +337,7 @@ public final class StatusText {
 
     private static void addLostChanges(TakeoverRecord takeover, List<String> lines) {
         if (takeover.hasAllAcked() && takeover.lostCount() > 0) {
-            lines.add("  these changes were discarded before any client was told of them:");
+            lines.add("  these changes were discarded before any client received a reply:");
         }
         takeover.lost().forEach(change -> lines.add("    " + change));
         if (takeover.lostCount() > takeover.lost().size()) {

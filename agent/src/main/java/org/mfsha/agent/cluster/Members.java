@@ -30,11 +30,11 @@ import org.mfsha.core.NodeKind;
 
 /**
  * Tracks the current cluster membership. It comes from {@code mfsha.cfg} until a leader commits a different membership
- * with an epoch. From then on, the latest epoch that this node has accepted determines the names, kinds and priorities of
- * the members, and the file is updated to match. Thread-safe.
+ * with an epoch. From then on, the latest epoch that this node has accepted determines the names, kinds and priorities
+ * of the members, and the file is updated to match. Thread-safe.
  *
- * <p>The addresses always come from the file, so that a stopped cluster can be renumbered. A membership carries addresses
- * only to tell the nodes about a change that {@code mfsha member} has made; see {@link #addressesOf}.
+ * <p>The addresses always come from the file, so that a stopped cluster can be renumbered. A membership carries
+ * addresses only to announce a change that {@code mfsha member} has made; see {@link #addressesOf}.
  */
 public final class Members {
     private static final Logger LOG = System.getLogger(Members.class.getName());
@@ -160,8 +160,8 @@ public final class Members {
         boolean hasChanged = previous.equals(MemberSet.CONFIGURED)
                 ? listed.primary().equals(known.get().primary()) // A command changes only the additional addresses.
                 : previous.members().stream()
-                        .noneMatch(earlier ->
-                                earlier.id().equals(member.id()) && earlier.address().equals(member.address()));
+                        .noneMatch(earlier -> earlier.id().equals(member.id())
+                                && earlier.address().equals(member.address()));
         return hasChanged ? listed : known.get();
     }
 

@@ -138,7 +138,8 @@ public final class ReportTable {
     /** Returns the problem to list for a reachable node that has no {@link #current} report. */
     public synchronized Problem missing(String node, int agentPort) {
         return NodeReport.missing(node, slot(node).failure.orElse("its report has not arrived yet"))
-                .withRemedy("run `mfsha status` on " + node + ", and check that its TCP port " + agentPort + " is open");
+                .withRemedy(
+                        "run `mfsha status` on " + node + ", and check that its TCP port " + agentPort + " is open");
     }
 
     /**

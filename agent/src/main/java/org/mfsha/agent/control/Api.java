@@ -58,7 +58,8 @@ public final class Api {
             ofRecord("rollback", Rollback.class, RollbackState.class);
     public static final OperationType<Empty, RollbackState> ROLLBACK_STATE =
             ofRecord("rollback-state", Empty.class, RollbackState.class);
-    public static final OperationType<Empty, Mounts> FORMER_MOUNTS = ofRecord("former-mounts", Empty.class, Mounts.class);
+    public static final OperationType<Empty, Mounts> FORMER_MOUNTS =
+            ofRecord("former-mounts", Empty.class, Mounts.class);
 
     // Requested by native/hook-client, which sends no arguments and accepts only text as a result.
 
@@ -88,7 +89,8 @@ public final class Api {
             ofRecord("identify-mounts", IdentifyMounts.class, IdentifiedMounts.class);
 
     /** Removes the sessions of mounts whose host has rebooted. The result has those that are still connected. */
-    public static final OperationType<Mounts, Mounts> REMOVE_MOUNTS = ofRecord("remove-mounts", Mounts.class, Mounts.class);
+    public static final OperationType<Mounts, Mounts> REMOVE_MOUNTS =
+            ofRecord("remove-mounts", Mounts.class, Mounts.class);
 
     private Api() {}
 

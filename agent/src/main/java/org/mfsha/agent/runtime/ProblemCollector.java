@@ -70,7 +70,8 @@ final class ProblemCollector {
                 Problem.CLUSTER,
                 "synchronous replication is inactive because no standby is in sync: if the "
                         + "leader's host fails now, the most recent acknowledged changes will be lost",
-                "start or repair a standby, or wait until it has caught up. It needs the leader's TCP port " + agentPort);
+                "start or repair a standby, or wait until it has caught up. It needs the leader's TCP port "
+                        + agentPort);
     }
 
     /** Returns a problem for each of the peers, whose settings hash differs from this node's. */
@@ -288,8 +289,8 @@ final class ProblemCollector {
     }
 
     /**
-     * Returns the condition under which {@code mfsha pause} ends early, as the end of a sentence. Only the leader's agent
-     * can end it, and does so by itself when it restarts.
+     * Returns the condition under which {@code mfsha pause} ends early, as the end of a sentence. Only the leader's
+     * agent can end it, and does so by itself when it restarts.
      */
     private static String howToResume(PauseStatus pause, List<NodeStatus> nodes) {
         boolean reachable = nodes.stream().anyMatch(node -> node.name().equals(pause.leader()) && node.reachable());

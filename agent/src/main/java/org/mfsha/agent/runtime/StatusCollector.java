@@ -167,7 +167,10 @@ final class StatusCollector {
                 .flatMap(NodeReport::notReady)
                 .filter(notReady -> notReady.id().equals(id))
                 .map(NodeReport.NotReady::message)
-                .orElse(id.isEmpty() ? "" : "the reason is unknown here, and `mfsha status` on " + peer.name() + " shows it");
+                .orElse(
+                        id.isEmpty()
+                                ? ""
+                                : "the reason is unknown here, and `mfsha status` on " + peer.name() + " shows it");
         return new HeartbeatBuilder.State(seen.status(), reason);
     }
 
@@ -276,8 +279,8 @@ final class StatusCollector {
         }
         return health.degradationsOf(leader).stream()
                 .filter(found -> found.id() == ProblemId.VIRTUAL_IP_UNREACHABLE)
-                .map(found -> found.withRemedy("check the host and the firewall of " + leader
-                        + ". A restart of its agent ends the pause"))
+                .map(found -> found.withRemedy(
+                        "check the host and the firewall of " + leader + ". A restart of its agent ends the pause"))
                 .toList();
     }
 

@@ -46,7 +46,9 @@ final class Witness implements LocalNode {
 
     @Override
     public void start(StreamingHandler<ControlLine, ControlLine> operations) {
-        var handlers = new RequestHandlers().add(Requests.TEST_DISK, _ -> stepDown.testDisk()).add(Requests.PROBE_HOST, HostProbe::probe);
+        var handlers = new RequestHandlers()
+                .add(Requests.TEST_DISK, _ -> stepDown.testDisk())
+                .add(Requests.PROBE_HOST, HostProbe::probe);
         readiness.settings().addHandler(handlers);
         requestServers = network.serve(handlers.refuseOthers("this node is a witness, which only votes"));
     }

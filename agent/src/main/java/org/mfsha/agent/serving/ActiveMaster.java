@@ -438,7 +438,8 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
 
     /** Returns the access to mfsmaster's sessions. */
     public MasterSessions sessions() {
-        return new MasterSessions(context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts);
+        return new MasterSessions(
+                context.virtualIp().endpoint(), metadataId(), master().interposer(), recovery, mounts);
     }
 
     /** Returns the latest description of the file system. Does not block. */

@@ -56,8 +56,10 @@ public record ProblemGroup(Problem cause, List<Problem> consequences) {
     }
 
     private boolean explains(Problem problem) {
-        boolean isSameHost = problem.subject().equals(cause.subject()) && !problem.subject().equals(Problem.CLUSTER);
-        boolean follows = all().anyMatch(known -> ProblemOrder.causesOf(problem.id()).contains(known.id()));
+        boolean isSameHost =
+                problem.subject().equals(cause.subject()) && !problem.subject().equals(Problem.CLUSTER);
+        boolean follows =
+                all().anyMatch(known -> ProblemOrder.causesOf(problem.id()).contains(known.id()));
         if (LACK_OF_NODES.contains(problem.id())) {
             return follows;
         }

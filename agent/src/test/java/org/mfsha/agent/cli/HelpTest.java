@@ -19,7 +19,7 @@ final class HelpTest {
     void overviewHasOneShortLineForEachCommand() {
         assertThat(output("help"))
                 .isEqualTo(output("--help"))
-                .contains("Recovery:\n  archive ")
+                .contains("Recovery:\n  evict ")
                 .doesNotContain("warm-up");
         assertThat(output("help").lines()).hasSizeLessThan(70).allMatch(line -> line.length() <= 80);
     }

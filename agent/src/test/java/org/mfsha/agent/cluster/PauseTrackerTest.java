@@ -68,7 +68,8 @@ final class PauseTrackerTest {
     void warnsThatUnreachablePausedLeaderMayStillBeServing() {
         tracker.accept(B, notice(PauseView.Phase.VOTER_PAUSED, false, ""));
 
-        assertThat(problem().orElseThrow()).contains("a is unreachable", "may still be serving", "start it, which ends the pause");
+        assertThat(problem().orElseThrow())
+                .contains("a is unreachable", "may still be serving", "start it, which ends the pause");
     }
 
     @Test

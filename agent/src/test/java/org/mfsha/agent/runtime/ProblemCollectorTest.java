@@ -143,7 +143,9 @@ final class ProblemCollectorTest {
         var unreachable = ProblemId.VIRTUAL_IP_UNREACHABLE.problem("a", "", "");
         var node = StatusExamples.node("a", NodeKind.CANDIDATE, role, true, true, List.of(unreachable));
 
-        assertThat(ProblemCollector.ofNodes(List.of(node), 9430)).map(Problem::id).containsExactly(expected);
+        assertThat(ProblemCollector.ofNodes(List.of(node), 9430))
+                .map(Problem::id)
+                .containsExactly(expected);
     }
 
     @Test
@@ -161,7 +163,7 @@ final class ProblemCollectorTest {
     void doesNotDeriveLagFromLastPositionOfUnreachableNode() {
         NodeStatus gone = node("b", "unreachable", false, false, Optional.empty(), 5, 10_001, 0);
 
-        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), gone, witness("c"))))
+        assertThat(ProblemCollector.ofNodes(List.of(leader("a"), gone, witness("c")), 9430))
                 .map(Problem::id)
                 .containsExactly(ProblemId.NODE_UNREACHABLE);
     }

@@ -149,9 +149,11 @@ final class ReadinessTest {
         var strict = SynchronousStandbys.Mode.STRICT;
         List<Problem> failed = List.of(ProblemId.SYNCHRONOUS_FAILED.local("", ""));
 
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of(), 9430).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, List.of(), 9430)
+                        .id())
                 .isEqualTo(ProblemId.CLIENTS_BLOCKED);
-        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed, 9430).id())
+        assertThat(ProblemCollector.withoutSynchronousStandby(strict, failed, 9430)
+                        .id())
                 .isEqualTo(ProblemId.NOT_SYNCHRONOUS);
     }
 

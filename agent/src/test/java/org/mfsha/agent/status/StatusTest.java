@@ -196,7 +196,7 @@ final class StatusTest {
                 .contains("may be missing: inode 5 (10.0.0.7) and 1 more", "sessions [7] did not reconnect")
                 .doesNotContain("no acknowledged change was lost");
         assertThat(StatusText.render(lossless.withLost(List.of("CREATE /a/b"), 1)))
-                .contains("no acknowledged change was lost\n", "before any client was told of them:\n    CREATE /a/b");
+                .contains("no acknowledged change was lost\n", "before any client received a reply:\n    CREATE /a/b");
     }
 
     @Test

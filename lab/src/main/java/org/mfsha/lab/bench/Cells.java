@@ -186,7 +186,12 @@ final class Cells {
 
     private static Cell deadHost(String system, int trials, int seconds) {
         return new Cell(
-                "dead-host-" + system, "dead-host", trials, seconds, Map.of(), (runner, run) -> runner.deadHost(system, run));
+                "dead-host-" + system,
+                "dead-host",
+                trials,
+                seconds,
+                Map.of(),
+                (runner, run) -> runner.deadHost(system, run));
     }
 
     private static Cell retryErrors(String system, int trials) {

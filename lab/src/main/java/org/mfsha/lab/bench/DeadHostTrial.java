@@ -34,7 +34,8 @@ final class DeadHostTrial {
     /** The time that a cluster manager needs to notice the failure and to fence the host. */
     private static final Duration FENCING = Duration.ofSeconds(12);
 
-    private static final String BUSY_WRITER = "exec 3>>\"$0\"; while echo data | dd of=\"$0\" conv=notrunc status=none; do :; done";
+    private static final String BUSY_WRITER =
+            "exec 3>>\"$0\"; while echo data | dd of=\"$0\" conv=notrunc status=none; do :; done";
 
     private final Lab lab;
     private final boolean plain;
@@ -67,7 +68,10 @@ final class DeadHostTrial {
             Await.until(
                     "a leader for " + victim.name(),
                     TIMEOUT,
-                    () -> lab.agent(victim.name()).poll().flatMap(status -> status.leader()).isPresent());
+                    () -> lab.agent(victim.name())
+                            .poll()
+                            .flatMap(status -> status.leader())
+                            .isPresent());
             leaderAt = System.nanoTime();
             mfsha(victim, "status", "--wait");
         }

@@ -92,7 +92,8 @@ final class LockedService {
         stop();
         if (output.contains("both") || (output.contains("moved") && !hasRebooted)) {
             return List.of(new Violation(
-                    Rule.LOCKS_ARE_EXCLUSIVE, "a service lost its lock, although " + node.name() + " has not rebooted"));
+                    Rule.LOCKS_ARE_EXCLUSIVE,
+                    "a service lost its lock, although " + node.name() + " has not rebooted"));
         }
         return hasRebooted && !output.contains("moved")
                 ? List.of(new Violation(

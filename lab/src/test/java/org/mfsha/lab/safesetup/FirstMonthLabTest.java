@@ -23,7 +23,8 @@ import org.mfsha.lab.system.Await;
 
 /**
  * Follows the quick start on three hosts with all roles, and then the routine work and the faults of a first month. A
- * service on each host holds a lock, and writes throughout. A power cut kills a machine's processes, but keeps its page cache.
+ * service on each host holds a lock, and writes throughout. A power cut kills a machine's processes, but keeps its
+ * page cache.
  */
 @Tag("long")
 @RequiresLab
@@ -215,7 +216,9 @@ class FirstMonthLabTest {
         shell("m1", "mfsha member prefer m3");
         List<CodeBlock> renumbering = OPERATIONS.section("Move the site to other addresses");
         run(OPERATIONS, renumbering.get(0).steps(Hosts.TRIO));
-        run(OPERATIONS, OPERATIONS.section("Shut down the whole site").getFirst().steps(Hosts.TRIO));
+        run(
+                OPERATIONS,
+                OPERATIONS.section("Shut down the whole site").getFirst().steps(Hosts.TRIO));
         run(OPERATIONS, renumbering.get(1).steps(Hosts.TRIO));
         shell("m1", "mfsha pause");
         onEveryHost("sed -i 's/10[.]77[.]0[.]/10.78.0./' /etc/hosts /etc/network/interfaces");

@@ -111,13 +111,16 @@ class EvictionLabTest extends LockedFilesTests {
         String write = "echo confirmed | dd of=\"$0\" conv=fsync status=none; echo started;"
                 + " exec 3<>\"$0\"; while printf c | dd of=\"$0\" conv=notrunc status=none >&3; do :; done";
         Path log = Files.createTempFile(directory, "writer", ".log");
-        Commands.start(cluster.lab().host(leader).namespace().inside(List.of("sh", "-c", write, image.toString())), log);
+        Commands.start(
+                cluster.lab().host(leader).namespace().inside(List.of("sh", "-c", write, image.toString())), log);
         Await.until("the first write", Cluster.TIMEOUT, () -> Files.size(log) > 0);
         dropOutput(leader, "tcp dport 9422");
         Await.until(
                 "a write that holds its chunk lock",
                 Cluster.TIMEOUT,
-                () -> cluster.on(leader, "nft", "list", "table", "ip", "fault").output().matches("(?s).*packets [1-9].*"));
+                () -> cluster.on(leader, "nft", "list", "table", "ip", "fault")
+                        .output()
+                        .matches("(?s).*packets [1-9].*"));
         cluster.lab().powerOff(leader);
         cluster.awaitLog(cluster.awaitLeaderAbove(epoch).node(), "to end its write");
 

@@ -83,8 +83,9 @@ class RebootedHostLabTest extends LockedFilesTests {
         Commands.start(cluster.lab().host(standby).namespace().inside(tunnel), log);
         Await.until("the tunnel", Cluster.TIMEOUT, () -> Files.size(log) > 0);
         Lab.TemporaryMount tunnelled = cluster.lab().mountTemporarily("client2", "-H", address(standby), "-P", "19421");
-        running.add(FLOCK.tryStart(cluster.lab().host("client2"), tunnelled.path().resolve(name))
-                .orElseThrow());
+        running.add(
+                FLOCK.tryStart(cluster.lab().host("client2"), tunnelled.path().resolve(name))
+                        .orElseThrow());
         // The node identifies this later mount while the tunnel has its connection.
         Lab.TemporaryMount own = cluster.lab().mountTemporarily(standby);
         running.add(SQLITE.tryStart(cluster.lab().host(standby), own.path().resolve(name))
@@ -128,6 +129,12 @@ class RebootedHostLabTest extends LockedFilesTests {
         String mfsha = "mfsha() { " + cluster.lab().spec().agentProgram() + " \"$@\" -c "
                 + cluster.lab().host(standby).etc("mfsha.cfg") + "; }\n";
         return cluster.on(
-                standby, "sh", "-c", mfsha + script.replace("/etc/pve/nodes", nodes.toString()), "hook", machine, "pre-start");
+                standby,
+                "sh",
+                "-c",
+                mfsha + script.replace("/etc/pve/nodes", nodes.toString()),
+                "hook",
+                machine,
+                "pre-start");
     }
 }

@@ -43,7 +43,8 @@ public record LockedFiles(List<Long> inodes, int openFiles) {
         List<Long> locked = new ArrayList<>();
         for (int examined = 0; examined < MAX_EXAMINED && open.remaining() > 0; examined++) {
             long inode = open.u32();
-            if (hasLockOf(session, new PayloadReader("locks of inode " + inode, master.send(Packet.LIST_LOCKS, inode)))) {
+            if (hasLockOf(
+                    session, new PayloadReader("locks of inode " + inode, master.send(Packet.LIST_LOCKS, inode)))) {
                 locked.add(inode);
             }
         }

@@ -133,7 +133,7 @@ public record VersionsCheck(
                         install(newest, older)));
     }
 
-    /** The status knows only the running versions. A process keeps its old version for a while after an installation. */
+    /** The status knows only the running versions. After an installation, a process keeps its old one. */
     private static String install(MooseVersion version, String nodes) {
         return "install " + version + " on " + nodes + " unless `mfsmaster -v` already shows it there."
                 + " Each agent loads it by itself";

@@ -95,7 +95,11 @@ final class EvictOperation implements MountOperations.Body<Evict, Eviction> {
         try {
             var _ = TcpConnections.reset(connection);
         } catch (IOException e) {
-            LOG.log(Level.INFO, "waiting for mfsmaster to close the connection to {0}: {1}", connection.remote(), e.getMessage());
+            LOG.log(
+                    Level.INFO,
+                    "waiting for mfsmaster to close the connection to {0}: {1}",
+                    connection.remote(),
+                    e.getMessage());
         }
     }
 }

@@ -64,7 +64,8 @@ public final class MountOperations {
      */
     public LocalMounts newLocalMounts(KnownConnections known) throws IOException {
         Config config = cluster.members().config();
-        return new LocalMounts(config.local().dataPath(), config.master().ports().clients(), known, new RemoteLeader());
+        return new LocalMounts(
+                config.local().dataPath(), config.master().ports().clients(), known, new RemoteLeader());
     }
 
     private final class RemoteLeader implements LocalMounts.Leader {

@@ -41,17 +41,23 @@ final class AbsentLocks {
                 .filter(session -> !session.connected())
                 .map(Session::id)
                 .collect(Collectors.toSet());
-        connectedHosts =
-                sessions.stream().filter(Session::connected).map(Session::address).collect(Collectors.toSet());
+        connectedHosts = sessions.stream()
+                .filter(Session::connected)
+                .map(Session::address)
+                .collect(Collectors.toSet());
         absent = sessions.stream()
-                .filter(session -> !session.connected() && before.contains(session.id()) && !isRefused.test(session.id()))
+                .filter(session ->
+                        !session.connected() && before.contains(session.id()) && !isRefused.test(session.id()))
                 .toList();
         examined.keySet().retainAll(disconnected);
     }
 
     /** Returns the absent sessions whose locks are not known yet. */
     List<Long> unexamined() {
-        return absent.stream().map(Session::id).filter(id -> !examined.containsKey(id)).toList();
+        return absent.stream()
+                .map(Session::id)
+                .filter(id -> !examined.containsKey(id))
+                .toList();
     }
 
     void onExamined(long session, LockedFiles files) {

@@ -68,8 +68,9 @@ public final class MasterSessions {
     /** Returns the connections of the mounts and chunkservers at these dotted IPv4 addresses. */
     public List<TcpConnections.Entry> connectionsOf(Set<String> addresses) throws IOException {
         Set<Integer> ports = Set.of(endpoint.ports().clients(), endpoint.ports().chunkservers());
-        return TcpConnections.entries(connection -> ports.contains(connection.local().getPort())
-                && addresses.contains(connection.remote().getAddress().getHostAddress()));
+        return TcpConnections.entries(
+                connection -> ports.contains(connection.local().getPort())
+                        && addresses.contains(connection.remote().getAddress().getHostAddress()));
     }
 
     /** Describes a session for the operator, with the paths of the files that it has locked. */

@@ -322,7 +322,7 @@ public final class VirtualIpMonitor {
         Reason.ADDRESS_CONFLICT.addTo(
                 found,
                 plainMasterNode
-                        // A node that hears no other one cannot tell a plain mfsmaster from a healthy leader.
+                        // A node that hears no other one cannot distinguish a plain mfsmaster from a leader.
                         .filter(node -> !peers.reachable().isEmpty() && isSilentWithoutLeader(node))
                         .map(node -> "an mfsmaster without an agent serves at the virtual IP on " + node
                                 + ": if that node has left the cluster, run `mfsha leave` on all other nodes;"

@@ -32,7 +32,8 @@ final class MountLedgerTest {
 
     @Test
     void secondRebootKeepsTheMountsThatTheLeaderHasNotRemovedYet() {
-        MountLedger second = running.inBoot("second").retainFormer(List.of(mount(2))).withCurrent(List.of(mount(3)));
+        MountLedger second =
+                running.inBoot("second").retainFormer(List.of(mount(2))).withCurrent(List.of(mount(3)));
 
         assertThat(second.inBoot("third").former()).containsExactlyInAnyOrder(mount(2), mount(3));
     }
@@ -56,7 +57,8 @@ final class MountLedgerTest {
         List<Mount> mounts = LongStream.range(0, 1_000)
                 .mapToObj(id -> new Mount(Long.MIN_VALUE, Integer.MAX_VALUE - id, "255.255.255.255", "\"".repeat(80)))
                 .toList();
-        var request = new Api.Mounts(running.withCurrent(mounts).inBoot("second").former());
+        var request =
+                new Api.Mounts(running.withCurrent(mounts).inBoot("second").former());
 
         assertThat(Wire.request(Api.REMOVE_MOUNTS, request, Caller.LOCAL))
                 .hasSizeLessThan(ControlServer.MAX_REQUEST_BYTES / 2);

@@ -39,16 +39,11 @@ import org.mfsha.agent.storage.ElectionSettings;
 import org.mfsha.agent.storage.PeerIncarnations;
 import org.mfsha.agent.transport.Await;
 import org.mfsha.core.MemberSet;
-import org.mfsha.core.MemberSet.Member;
 import org.mfsha.core.NodeId;
 import org.mfsha.core.NodeKind;
 import org.mfsha.core.election.Coordinator;
 import org.mfsha.core.election.Coordinator.LeaderStage;
-import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;
-import org.mfsha.core.protocol.Message;
-import org.mfsha.core.protocol.Message.Accept;
-import org.mfsha.core.protocol.ReplicaStatus;
 
 /**
  * Tests the validation of membership changes before they reach the core, the persistence of the membership, and the
@@ -172,7 +167,10 @@ final class MemberOperationTest {
         members = new Members(
                 config,
                 memberSet(ConfigReader.nodes(Map.of(
-                        "CANDIDATES", "m1@127.0.0.2, m4@127.0.0.4+fd00::4", "WITNESSES", "self@127.0.0.1, w2@fd00::3"))));
+                        "CANDIDATES",
+                        "m1@127.0.0.2, m4@127.0.0.4+fd00::4",
+                        "WITNESSES",
+                        "self@127.0.0.1, w2@fd00::3"))));
 
         assertRefused(add("m4", "127.0.0.4+fd00::9"), "only at its first IPv6 address");
     }
@@ -271,8 +269,8 @@ final class MemberOperationTest {
     }
 
     private Node selfAfter(String witnesses) {
-        members.onEpochAccepted(
-                memberSet(ConfigReader.nodes(Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))));
+        members.onEpochAccepted(memberSet(
+                ConfigReader.nodes(Map.of("CANDIDATES", "m1@127.0.0.2, m2@127.0.0.3", "WITNESSES", witnesses))));
         return members.cluster().self();
     }
 

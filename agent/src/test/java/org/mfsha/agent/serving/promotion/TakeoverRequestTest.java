@@ -132,7 +132,8 @@ final class TakeoverRequestTest {
         var record = new TakeoverRequest(lineage, 0, true, 0, new PhaseTimer())
                 .toRecord(Optional.empty(), Instant.EPOCH, true, unverified, false);
 
-        assertThat(StatusText.render(record).contains("no acknowledged change was lost")).isEqualTo(unverified == 0);
+        assertThat(StatusText.render(record).contains("no acknowledged change was lost"))
+                .isEqualTo(unverified == 0);
         assertThat(StatusText.render(record).contains("3 chunk operations")).isEqualTo(unverified == 3);
     }
 

@@ -129,8 +129,7 @@ public final class ChangeHistory implements Tracker {
         long unknownVersion = lastUnknownVersion;
         for (ChangelogEntry entry : changes.newestFirst(at -> servedSeconds - at <= WINDOW_SECONDS)) {
             Optional<ReplyRecord> record = entry.version() > unknownVersion
-                    ? Optional.ofNullable(records.get(entry.version()))
-                            .filter(found -> found.belongsTo(entry.text()))
+                    ? Optional.ofNullable(records.get(entry.version())).filter(found -> found.belongsTo(entry.text()))
                     : Optional.empty();
             try {
                 attribution.addEarlier(changeOf(ParsedEntry.parse(entry)), record);

@@ -44,7 +44,9 @@ final class UnmountedSessionsTest {
 
     private Set<Long> unmountedWithRecordOf(String text) {
         planner.useReplyRecords(Map.of(version, new ReplyRecord(version, 1, text.hashCode(), 0, Optional.empty())));
-        return planner.plan(planner.nextVersion(), 100, LostTail.NONE, true).mounts().unmounted();
+        return planner.plan(planner.nextVersion(), 100, LostTail.NONE, true)
+                .mounts()
+                .unmounted();
     }
 
     @Test
