@@ -14,24 +14,24 @@ markdown_extensions:
 nav:
   - Home: README.md
   - Contents: docs/README.md
-  - docs/demo.md
-  - docs/quick-start.md
-  - docs/faq.md
+  - docs/guide/demo.md
+  - docs/guide/quick-start.md
+  - docs/guide/faq.md
   - How-to guides:
-      - docs/how-to/setup.md
-      - docs/how-to/operations.md
-      - docs/how-to/troubleshooting.md
-      - docs/how-to/networks.md
-      - docs/how-to/second-site.md
-      - docs/how-to/ansible.md
-      - docs/how-to/proxmox.md
-      - docs/how-to/containers.md
-      - docs/how-to/external-election.md
-      - docs/how-to/upgrade-to-0.7.md
+      - docs/guide/setup.md
+      - docs/guide/operations.md
+      - docs/guide/troubleshooting.md
+      - docs/guide/networks.md
+      - docs/guide/second-site.md
+      - docs/guide/ansible.md
+      - docs/guide/proxmox.md
+      - docs/guide/containers.md
+      - docs/guide/external-election.md
+      - docs/guide/upgrade-to-0.7.md
   - Reference:
       - docs/reference/manual.md
       - docs/reference/problems.md
-      - docs/glossary.md
+      - docs/reference/glossary.md
       - docs/reference/guarantees.md
       - docs/reference/limitations.md
       - SECURITY.md
@@ -42,21 +42,21 @@ nav:
       - docs/reference/host-changes.md
       - docs/reference/readiness.md
       - docs/reference/moosefs-defects.md
-      - docs/benchmarks.md
+      - docs/reference/benchmarks.md
   - Design:
       - ARCHITECTURE.md
-      - docs/design/protocol.md
-      - docs/design/safety.md
-      - docs/design/host-requirements.md
-      - docs/design/recovery.md
-      - docs/design/synthetic-messages.md
-      - docs/design/interposer.md
-      - docs/design/proposal.md
+      - docs/internals/protocol.md
+      - docs/internals/safety.md
+      - docs/internals/host-requirements.md
+      - docs/internals/recovery.md
+      - docs/internals/synthetic-messages.md
+      - docs/internals/interposer.md
+      - docs/internals/proposal.md
       - native/README.md
       - docs/decisions.md
       - docs/dependencies.md
   - Development:
       - CONTRIBUTING.md
-      - docs/development/testing.md
-      - docs/development/lab.md
-      - docs/development/releasing.md
+      - docs/internals/testing.md
+      - docs/internals/lab.md
+      - docs/internals/releasing.md

@@ -26,7 +26,7 @@
   </modules>
 
   <properties>
-    <!-- The only place that states the version; see docs/development/releasing.md. -->
+    <!-- The only place that states the version; see docs/internals/releasing.md. -->
     <revision>0.7.0-SNAPSHOT</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -197,7 +197,7 @@
             </execution>
           </executions>
         </plugin>
-        <!-- Mutation testing; see docs/development/testing.md. Simulations and the search are too slow to run for each mutant. -->
+        <!-- Mutation testing; see docs/internals/testing.md. Simulations and the search are too slow to run for each mutant. -->
         <plugin>
           <groupId>org.pitest</groupId>
           <artifactId>pitest-maven</artifactId>

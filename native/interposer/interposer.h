@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * libmfsha-interposer: controls what mfsmaster sends, from inside its process (LD_PRELOAD). See
- * docs/design/interposer.md.
+ * docs/internals/interposer.md.
  *
  * hooks.c         the functions of the C library that are replaced
  * changelog.c     receives each entry that mfsmaster writes, and entry.c parses it

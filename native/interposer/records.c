@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Records the reply to each successful change of a name, together with its session and its changelog entry. The next
- * leader can then answer a resent request with its original reply; see docs/design/recovery.md. The entry that
+ * leader can then answer a resent request with its original reply; see docs/internals/recovery.md. The entry that
  * disconnects a session gets a record if the client has unmounted, so that the next leader does not wait for it.
  *
  * The records go into a ring in the memory that is shared with the agent. connection.c sends them to the standbys from

@@ -1,5 +1,5 @@
 ---
-# An example inventory; see docs/how-to/ansible.md.
+# An example inventory; see docs/guide/ansible.md.
 all:
   vars:
     mfsha_package: /root/mfsha.deb

@@ -1,4 +1,4 @@
-# A complete trial cluster on one host; see docs/how-to/containers.md. In the root of the checkout, run:
+# A complete trial cluster on one host; see docs/guide/containers.md. In the root of the checkout, run:
 #   make deb && docker compose --file packaging/container/compose.yaml up --build --wait
 # MFSHA_NETWORK sets the first three numbers of the cluster's addresses, and MFSHA_BASE the base image.
 name: mfsha

@@ -104,9 +104,9 @@ class Data:
     def summary(self, name):
         """Returns the JSON object in another experiment's file."""
         try:
-            return json.loads(self.text(f"benchmarks/{name}"))
+            return json.loads(self.text(f"reference/benchmarks/{name}"))
         except json.JSONDecodeError as error:
-            location = f"{self.docs / 'benchmarks' / name}:{error.lineno}"
+            location = f"{self.docs / 'reference/benchmarks' / name}:{error.lineno}"
             raise BadInput(f"{location}: {error.msg}; restore the file from git") from error
 
 

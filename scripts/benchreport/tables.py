@@ -182,7 +182,7 @@ def dead_host(data):
 def wrong_reads(data):
     """Adds up the runs of `make wrong-reads`, which are stored as wrong-reads/COMMIT/takeovers-SEED.jsonl."""
     groups = {}
-    for file in sorted((data.docs / "benchmarks/wrong-reads").glob("*/*.jsonl")):
+    for file in sorted((data.docs / "reference/benchmarks/wrong-reads").glob("*/*.jsonl")):
         settings, *records = (json.loads(line) for line in file.read_text().splitlines())
         system = "plain MooseFS" if settings["plain"] else f"commit {file.parent.name}"
         groups.setdefault((system, settings["moosefs"]), []).extend(r for r in records if r["record"] == "takeover")

@@ -90,7 +90,7 @@
     fail_msg: >-
       {{ item }} is '{{ mfsha_current }}' on {{ inventory_hostname }}, and a rolling restart cannot change it safely to
       '{{ mfsha_node.wanted[item] }}'. Restore the value in the inventory, or change it manually first; see
-      "Change settings" in /usr/share/doc/mfsha/docs/how-to/ansible.md.
+      "Change settings" in /usr/share/doc/mfsha/docs/guide/ansible.md.
     quiet: true
   loop: "{{ mfsha_fixed_settings | select('in', mfsha_node.wanted) | list }}"
   when: mfsha_node.started

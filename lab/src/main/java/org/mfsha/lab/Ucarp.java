@@ -30,7 +30,7 @@ public final class Ucarp {
 
     /**
      * Returns the command that starts ucarp. The skew increases in the same steps as in
-     * docs/how-to/external-election.md.
+     * docs/guide/external-election.md.
      *
      * @param rank 0 to 2; the host with the lowest value claims the virtual IP first
      */

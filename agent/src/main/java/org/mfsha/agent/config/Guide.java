@@ -15,7 +15,7 @@ public enum Guide {
 
     /** Returns the path at which the package installs this guide. */
     public String path() {
-        return "/usr/share/doc/mfsha/docs/how-to/" + name + ".md";
+        return "/usr/share/doc/mfsha/docs/guide/" + name + ".md";
     }
 
     /** Returns a reference to a section. Pass a literal, so that {@code DocumentsTest} can find the heading. */

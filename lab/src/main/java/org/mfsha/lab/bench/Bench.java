@@ -52,7 +52,7 @@ public final class Bench implements Callable<Integer> {
     private final Path root =
             Path.of(System.getProperty("mfsha.root", "")).toAbsolutePath().normalize();
     private final Path work = root.resolve("build/bench");
-    private final CellFiles files = new CellFiles(root.resolve("docs/benchmarks/cells"));
+    private final CellFiles files = new CellFiles(root.resolve("docs/reference/benchmarks/cells"));
     private final long startNanos = System.nanoTime();
 
     /** Runs the benchmark and exits. */

@@ -20,7 +20,7 @@ import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.HostProcess;
 
-/** Measures the memory, disk space and durations of one cluster, for docs/benchmarks.md. Not thread-safe. */
+/** Measures the memory, disk space and durations of one cluster, for docs/reference/benchmarks.md. Not thread-safe. */
 final class Sizes {
     private static final Duration TIMEOUT = Duration.ofMinutes(15);
     private static final double KIB = 1024;

@@ -131,7 +131,7 @@ enum FaultKind {
 
     /**
      * The acknowledged operations that a fault may lose. mfsmaster replies to clients before it replicates an entry, so
-     * the last operations of a leader that becomes unreachable may be lost (docs/design/safety.md).
+     * the last operations of a leader that becomes unreachable may be lost (docs/internals/safety.md).
      */
     enum Loss {
         /** No acknowledged operation may be lost. */

@@ -66,7 +66,7 @@ final class OutageBounds {
 
     /**
      * Appends to a file wait this long if the end of a write to that file was lost with the leader
-     * (docs/design/recovery.md).
+     * (docs/internals/recovery.md).
      */
     static final long LOST_WRITE_END_MILLIS = 20_000;
 
@@ -182,7 +182,7 @@ final class OutageBounds {
 
     /**
      * Returns the time that is added if the agents have a private network. A leader that loses its other link then
-     * keeps its lease, and switches over only after a while (docs/how-to/networks.md).
+     * keeps its lease, and switches over only after a while (docs/guide/networks.md).
      */
     static long isolationMillis(List<InjectedFault> faults) {
         return faults.stream()

@@ -34,8 +34,8 @@ class ReportIT {
 
     @BeforeEach
     void createTree() throws IOException {
-        Files.createDirectories(tree.resolve("docs/benchmarks/cells"));
-        chart = tree.resolve("docs/benchmarks/stalls.svg");
+        Files.createDirectories(tree.resolve("docs/reference/benchmarks/cells"));
+        chart = tree.resolve("docs/reference/benchmarks/stalls.svg");
         readme = Files.writeString(tree.resolve("README.md"), """
                 mfsha: <span data-figure="stall mfsha-host-loss-10m">old</span>
                 how-to: <span data-figure="compared_stall how-to-host-loss-10m">old</span>
@@ -58,7 +58,7 @@ class ReportIT {
     }
 
     private void append(String cell, String... records) throws IOException {
-        Path file = tree.resolve("docs/benchmarks/cells/" + cell + ".jsonl");
+        Path file = tree.resolve("docs/reference/benchmarks/cells/" + cell + ".jsonl");
         Files.write(file, List.of(records), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
@@ -386,7 +386,7 @@ class ReportIT {
     @Test
     void wrongReadsAddUpAcrossTheRunsOfACommit() throws Exception {
         Files.writeString(readme, "<!-- wrong reads -->\n<!-- end -->\n");
-        Path runs = Files.createDirectories(tree.resolve("docs/benchmarks/wrong-reads/abcdef01"));
+        Path runs = Files.createDirectories(tree.resolve("docs/reference/benchmarks/wrong-reads/abcdef01"));
         String run = """
                 {"record": "settings", "moosefs": "4.59.2", "plain": false}
                 {"record": "takeover", "kind": "%s", "wrong_reads": 0, "wrong_databases": %d, \

@@ -341,7 +341,7 @@ class LostChunkCommandsLabTest {
         }
     }
 
-    /** The repair follows docs/how-to/troubleshooting.md. */
+    /** The repair follows docs/guide/troubleshooting.md. */
     @Test
     @Tag("moosefs")
     @Tag("long")

@@ -108,7 +108,7 @@ class WorkloadLabTest {
     @Timeout(240)
     void findsAllAppendedLinesWithoutFaultsAndReportsThoseTruncatedLater() throws Exception {
         // While chunkservers are registering, MooseFS 4 delays the second writer of a chunk for 30 s
-        // (docs/design/recovery.md).
+        // (docs/internals/recovery.md).
         RecoveryWait.awaitSteadyState(lab, TIMEOUT);
         try (Workload workload = Workload.appendsOnly(lab, "x")) {
             workload.awaitAppends(30, Duration.ofSeconds(90)); // Also covers one such delay.

@@ -22,8 +22,8 @@ import org.mfsha.lab.system.Commands;
 @RequiresLab
 @Timeout(1_800)
 class AnsibleGuideLabTest {
-    private static final GuideDocument GUIDE = GuideDocument.read("docs/how-to/ansible.md");
-    private static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
+    private static final GuideDocument GUIDE = GuideDocument.read("docs/guide/ansible.md");
+    private static final GuideDocument OPERATIONS = GuideDocument.read("docs/guide/operations.md");
     private static final String OPTIONS = "nofail,mfsdelayedinit,x-systemd.after=mfsha-online.service";
 
     /** A mount in MooseFS's own notation, a service that would also start without it, and a file with one copy. */

@@ -23,7 +23,7 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
 
     /** Reads the quick start as "Other layouts" in setup.md changes it for a witness, and a dedicated master on m1. */
     static GuideDocument quickStartWithWitness() {
-        return quickStartWithWitness("docs/quick-start.md");
+        return quickStartWithWitness("docs/guide/quick-start.md");
     }
 
     /** Like {@link #quickStartWithWitness()}, for setup.md or the quick start of the previous release. */

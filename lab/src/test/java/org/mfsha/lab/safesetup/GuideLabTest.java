@@ -32,14 +32,14 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 @Timeout(1200)
 class GuideLabTest {
-    static final GuideDocument SETUP_OPTIONS = GuideDocument.read("docs/how-to/setup.md");
-    static final GuideDocument OPERATIONS = GuideDocument.read("docs/how-to/operations.md");
+    static final GuideDocument SETUP_OPTIONS = GuideDocument.read("docs/guide/setup.md");
+    static final GuideDocument OPERATIONS = GuideDocument.read("docs/guide/operations.md");
 
     /** Starts from the state that the operations guide leaves. */
-    static final GuideDocument TROUBLESHOOTING = GuideDocument.read("docs/how-to/troubleshooting.md");
+    static final GuideDocument TROUBLESHOOTING = GuideDocument.read("docs/guide/troubleshooting.md");
 
     static final List<GuideDocument> GUIDE =
-            List.of(GuideDocument.read("docs/quick-start.md"), SETUP_OPTIONS, OPERATIONS, TROUBLESHOOTING);
+            List.of(GuideDocument.read("docs/guide/quick-start.md"), SETUP_OPTIONS, OPERATIONS, TROUBLESHOOTING);
 
     private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
     private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness(SETUP_OPTIONS.name());

@@ -28,19 +28,19 @@ final class GuideTest {
     @ValueSource(
             strings = {
                 "README.md",
-                "docs/demo.md",
-                "docs/quick-start.md",
-                "docs/faq.md",
+                "docs/guide/demo.md",
+                "docs/guide/quick-start.md",
+                "docs/guide/faq.md",
                 "docs/reference/host-changes.md",
-                "docs/how-to/setup.md",
-                "docs/how-to/operations.md",
-                "docs/how-to/troubleshooting.md",
-                "docs/how-to/networks.md",
-                "docs/how-to/proxmox.md",
-                "docs/how-to/second-site.md",
-                "docs/how-to/ansible.md",
+                "docs/guide/setup.md",
+                "docs/guide/operations.md",
+                "docs/guide/troubleshooting.md",
+                "docs/guide/networks.md",
+                "docs/guide/proxmox.md",
+                "docs/guide/second-site.md",
+                "docs/guide/ansible.md",
                 "docs/reference/sizing.md",
-                "docs/how-to/external-election.md"
+                "docs/guide/external-election.md"
             })
     void everyCommandBlockSpecifiesHostOrReasonForBeingUntested(String document) throws Exception {
         for (CodeBlock block : GuideDocument.read(document).blocks()) {

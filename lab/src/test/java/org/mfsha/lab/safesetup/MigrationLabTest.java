@@ -29,7 +29,7 @@ import org.mfsha.lab.watch.SplitBrainMonitor;
 /**
  * Tests the online migration to mfsha of three hosts that use the real ucarp, metaloggers and the scripts from the
  * MooseFS how-to. The hosts are migrated one at a time, as described under "Online migration" in
- * docs/how-to/external-election.md.
+ * docs/guide/external-election.md.
  */
 @Tag("long")
 @RequiresLab

@@ -43,7 +43,7 @@ class PackageLabTest {
             """;
 
     /**
-     * Sets up a second file system as described in docs/how-to/networks.md. The arguments are the node settings and the
+     * Sets up a second file system as described in docs/guide/networks.md. The arguments are the node settings and the
      * cluster key.
      */
     private static final String SECOND_FILE_SYSTEM_SCRIPT = """

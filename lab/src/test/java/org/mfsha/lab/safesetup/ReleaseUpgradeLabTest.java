@@ -29,7 +29,7 @@ import org.mfsha.lab.system.Commands;
 @RequiresLab
 @Timeout(900)
 class ReleaseUpgradeLabTest {
-    private static final GuideDocument UPGRADE = GuideDocument.read("docs/how-to/upgrade-to-0.7.md");
+    private static final GuideDocument UPGRADE = GuideDocument.read("docs/guide/upgrade-to-0.7.md");
     private static final String CHAPTER = "Stop, install and start";
 
     /** Throttles the workload, because the test machine has few CPUs and throughput is not under test. */

@@ -120,7 +120,7 @@ class RebootedHostLabTest extends LockedFilesTests {
     }
 
     private Commands.Result runHook(String machine) throws Exception {
-        String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/how-to/proxmox.md"));
+        String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/guide/proxmox.md"));
         String script = guide.replaceFirst("(?s).*```\n(#!/bin/sh\n[^`]*pre-start[^`]*)```.*", "$1");
         Path nodes = Files.createTempDirectory(directory, "nodes");
         for (String node : cluster.candidates()) {

@@ -36,7 +36,7 @@ import org.mfsha.moosefs.wire.ProtocolException;
 
 /**
  * Passes each event of a recovery to the protections, and combines their decisions. It has no rule of its own, apart
- * from the order in which it calls them. Each protection has a package, and a section in docs/design/recovery.md.
+ * from the order in which it calls them. Each protection has a package, and a section in docs/internals/recovery.md.
  *
  * <p>{@link #onRequest} lists the protections that answer a request themselves, {@link #delays} those that delay it,
  * {@link #forward} those that change it, and {@link #onReply} those that retry or correct its reply. Everything else
@@ -77,7 +77,7 @@ public final class RecoveryPolicy {
     private final Sessions sessions;
     private final RequestScheduler scheduler = new RequestScheduler(this::delays, this::forward);
 
-    // The protections, in the order of their sections in docs/design/recovery.md.
+    // The protections, in the order of their sections in docs/internals/recovery.md.
     private final UnregisteredChunks registration;
     private final Caches caches;
     private final Appends appends;

@@ -35,7 +35,7 @@ public final class MetaloggerClient implements AutoCloseable {
 
     /**
      * A master may expect more from a metalogger of this version or a later one. Before you raise it, read every use
-     * of the metalogger's version in matomlserv.c, and update docs/design/synthetic-messages.md.
+     * of the metalogger's version in matomlserv.c, and update docs/internals/synthetic-messages.md.
      */
     private static final MooseVersion FIRST_UNKNOWN_VERSION = new MooseVersion(4, 60, 0);
 

@@ -48,7 +48,7 @@ final class RecoverySimulationTest {
     }
 
     /**
-     * Real MooseFS shows these failures without the proxy; see docs/design/recovery.md. Random runs rarely repeat a
+     * Real MooseFS shows these failures without the proxy; see docs/internals/recovery.md. Random runs rarely repeat a
      * removal, so that search starts at the seeds of {@link Script#LATE_REMOVAL}.
      */
     @ParameterizedTest

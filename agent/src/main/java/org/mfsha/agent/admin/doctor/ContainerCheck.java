@@ -12,7 +12,7 @@ import org.mfsha.agent.status.ProblemId;
 
 /**
  * Checks for a CPU quota, with which the kernel can stall the guard together with mfsmaster. See "Containers" in
- * docs/design/safety.md.
+ * docs/internals/safety.md.
  *
  * @param quota the file that sets a CPU quota for the container, if there is one
  */

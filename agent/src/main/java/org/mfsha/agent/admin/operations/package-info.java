@@ -10,7 +10,7 @@
  *   <li>Write the CLI command in {@code cli} and register it in {@code Cli.commands}. The manual page and shell
  *       completion are generated from it.
  *   <li>{@code ReferenceTest} regenerates {@code docs/reference/manual.md}. {@code GuideTest} requires an example in
- *       {@code docs/how-to/operations.md} or {@code docs/how-to/troubleshooting.md}.
+ *       {@code docs/guide/operations.md} or {@code docs/guide/troubleshooting.md}.
  * </ol>
  *
  * <p>{@link org.mfsha.agent.admin.operations.OperationRouter} forwards operations between agents and returns their

@@ -95,7 +95,7 @@ public final class OutdatedFilesMonitor implements AutoCloseable {
 
     private void enforce() throws IOException {
         // During an online migration, the operator's previous failover scripts must still be able to start an
-        // mfsmaster from the current files of a metalogger (docs/how-to/external-election.md).
+        // mfsmaster from the current files of a metalogger (docs/guide/external-election.md).
         checksUntilBlock =
                 externalElection && installation.hasMetalogger() ? FAILOVER_CHECKS : Math.max(0, checksUntilBlock - 1);
         if (checksUntilBlock == 0) {

@@ -6,6 +6,6 @@
  * {@code RegistrationMonitor} polls mfsmaster for the progress of chunk registration,
  * and {@code ProxyLoop} relays all connections.
  * The decision logic is in {@link org.mfsha.moosefs.recovery}, the sockets come from
- * {@link org.mfsha.linux.net.LoanChannel}, and {@code docs/design/recovery.md} describes the design.
+ * {@link org.mfsha.linux.net.LoanChannel}, and {@code docs/internals/recovery.md} describes the design.
  */
 package org.mfsha.agent.serving.proxy;

@@ -1,5 +1,5 @@
 /**
- * Keeps appends from overwriting each other; see "Appends" in docs/design/recovery.md.
+ * Keeps appends from overwriting each other; see "Appends" in docs/internals/recovery.md.
  *
  * <p>A mount asks the master to reserve the offset of each append, and writes the data later. Reservations are not in
  * the changelog, so after a crash the new master would reserve the same offsets again. The policy calls

@@ -1,5 +1,5 @@
 /**
  * Verifies the deletions that chunkservers were still executing when they reconnected; see "Commands that outlast their
- * master" in docs/design/recovery.md. No client is involved, so the agent calls {@code DeletionCheck} directly.
+ * master" in docs/internals/recovery.md. No client is involved, so the agent calls {@code DeletionCheck} directly.
  */
 package org.mfsha.moosefs.recovery.deletions;

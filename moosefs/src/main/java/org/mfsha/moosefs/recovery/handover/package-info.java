@@ -1,5 +1,5 @@
 /**
  * Decides when the recovery stops waiting for mounts, and when each connection goes back to mfsmaster; see "Phases" and
- * "Handover" in docs/design/recovery.md.
+ * "Handover" in docs/internals/recovery.md.
  */
 package org.mfsha.moosefs.recovery.handover;

@@ -1,5 +1,5 @@
 /**
- * Handles the master's write locks on chunks; see "Chunk locks and snapshots" in docs/design/recovery.md.
+ * Handles the master's write locks on chunks; see "Chunk locks and snapshots" in docs/internals/recovery.md.
  *
  * <p>The policy calls {@code ChunkLocks}, and other protections query it through {@code LockView}. It has these parts:
  *

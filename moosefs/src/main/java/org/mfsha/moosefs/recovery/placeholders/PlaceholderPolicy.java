@@ -20,7 +20,7 @@ import org.mfsha.moosefs.wire.PlaceholderChunkserver;
  * With as many placeholders as the highest goal, no goal is lowered, whichever real chunkservers mfsmaster counts.
  *
  * <p>The placeholders are registered before any fault, so the protection does not depend on the agent's reaction. They
- * are left out only where they would do harm; see docs/design/recovery.md, "Outdated copies".
+ * are left out only where they would do harm; see docs/internals/recovery.md, "Outdated copies".
  */
 public final class PlaceholderPolicy {
     /** A site with at most this many hosts is small whatever its goals are, because hosts often restart in turn. */

@@ -1,5 +1,5 @@
 /**
- * Keeps mfsmaster from accepting outdated copies; see "Outdated copies" in docs/design/recovery.md. No client is
+ * Keeps mfsmaster from accepting outdated copies; see "Outdated copies" in docs/internals/recovery.md. No client is
  * involved, so the agent calls {@code PlaceholderPolicy} directly, for as long as it leads.
  */
 package org.mfsha.moosefs.recovery.placeholders;
