@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.status.AppendOutcome;
 import org.mfsha.agent.status.FileSystemStatus;
 import org.mfsha.agent.status.LostChangeList;
@@ -78,6 +79,9 @@ public final class StatusText {
                     .ifPresent(reason -> lines.add("Failover:   " + style.error("NONE") + ": " + reason));
         }
         lines.add(leaderLine(status));
+        if (status.leader().isEmpty() && firstLeaderLine(status).isEmpty()) {
+            lines.add("            see " + Guide.NO_LEADER.path());
+        }
         lines.add(virtualIpLine(status));
         if (status.leader().isPresent()) {
             lines.add(status.synchronous()
@@ -113,6 +117,7 @@ public final class StatusText {
         if (!cause.remedy().isEmpty()) {
             lines.add("    -> " + cause.remedy());
         }
+        lines.add("    see " + cause.id().guide().path());
         return lines;
     }
 

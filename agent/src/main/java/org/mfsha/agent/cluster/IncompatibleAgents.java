@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
@@ -18,8 +17,6 @@ import org.mfsha.core.NodeId;
  * <p>A node is not forgotten when it stops. It may have been the leader, and stop only to be upgraded.
  */
 public final class IncompatibleAgents {
-    private static final String GUIDE = Guide.OPERATIONS.section("Upgrade mfsha");
-
     private final Set<NodeId> nodes = ConcurrentHashMap.newKeySet();
 
     /** Records a message of another version, and returns whether it is the node's first. */
@@ -47,7 +44,7 @@ public final class IncompatibleAgents {
                         name,
                         name + " runs a release of mfsha that cannot form a cluster with this one",
                         "the two nodes neither vote for each other nor replicate",
-                        "stop all agents, and install the same release on all nodes; see " + GUIDE))
+                        "stop all agents, and install the same release on all nodes"))
                 .toList();
     }
 

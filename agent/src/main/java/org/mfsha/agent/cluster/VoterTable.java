@@ -6,7 +6,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.config.Node;
 import org.mfsha.agent.messages.PeerMessage.VoterReport;
 import org.mfsha.agent.status.Problem;
@@ -19,8 +18,6 @@ import org.mfsha.linux.BootClock;
  * new or its own disk was lost. Thread-safe.
  */
 public final class VoterTable {
-    private static final String GUIDE = Guide.TROUBLESHOOTING.section("A node with a lost disk");
-
     private record Received(VoterReport report, long atNanos) {}
 
     private final Map<String, Received> reports = new ConcurrentHashMap<>();
@@ -85,14 +82,14 @@ public final class VoterTable {
             return List.of(ProblemId.NO_VOTER_STATE.local(
                     "the node has an empty voter state, and does not vote",
                     "start all nodes of a new cluster, or add it with `mfsha member add`."
-                            + " If it was a member before, see " + GUIDE));
+                            + " If it was a member before, replace it"));
         }
         return cluster.voters().stream()
                 .filter(node -> node.equals(cluster.self()) ? lost : isLost(node))
                 .map(node -> ProblemId.NO_VOTER_STATE.problem(
                         node.name(),
                         node.name() + " has lost its voter state and does not vote",
-                        "mount its DATA_PATH, or replace the node; see " + GUIDE))
+                        "mount its DATA_PATH, or replace the node"))
                 .toList();
     }
 }

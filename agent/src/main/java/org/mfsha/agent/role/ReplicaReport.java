@@ -98,7 +98,7 @@ public final class ReplicaReport {
         }
         return scanFailure
                 .map(reason -> "; " + reason + "; if no other candidate has the metadata, see "
-                        + Guide.TROUBLESHOOTING.section("Serve without mfsha"))
+                        + Guide.LAST_RESORT.path())
                 .orElse("");
     }
 

@@ -11,7 +11,6 @@ import java.util.stream.Stream;
 import org.mfsha.agent.admin.doctor.VersionsCheck;
 import org.mfsha.agent.config.Addresses;
 import org.mfsha.agent.config.ClusterConfig;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.crypto.DropReason;
 import org.mfsha.agent.status.NoLeaderId;
 import org.mfsha.agent.status.NodeStatus;
@@ -107,7 +106,7 @@ final class ProblemCollector {
                     "ignoring messages from " + source + " (" + peer.count()
                             + " so far): its agent was started from an empty disk or an old copy of DATA_PATH and"
                             + " has lost its promises, or another agent uses the same node name",
-                    "see " + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
+                    "stop that agent, and mount its original DATA_PATH or replace the node");
         }
         if (cluster.hasNodeAt(peer.source())) {
             return ProblemId.KEY_MISMATCH.problem(
@@ -141,7 +140,7 @@ final class ProblemCollector {
             problems.add(ProblemId.NODE_SUPERSEDED.problem(
                     node.name(),
                     node.name() + " can no longer vote or serve, because a new cluster was forced without it",
-                    "see " + Guide.SECOND_SITE.section("When the old site returns")));
+                    "run `mfsha leave` on it, and add it to the new cluster under another name"));
         }
         for (Problem degradation : node.degradations()) {
             problems.add(degradation.withId(degradation.id().onNode(isLeader)));

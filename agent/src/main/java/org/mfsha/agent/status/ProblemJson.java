@@ -11,6 +11,7 @@ package org.mfsha.agent.status;
  * @param summary the condition that was found
  * @param detail its consequence or explanation; may have several lines, or be an empty string
  * @param remedy the action that the operator should take
+ * @param guide the path of the installed page that has the procedure for the remedy
  * @param message the subject, the summary, the detail and the remedy as one text
  */
 public record ProblemJson(
@@ -21,6 +22,7 @@ public record ProblemJson(
         String summary,
         String detail,
         String remedy,
+        String guide,
         String message) {
     static ProblemJson of(Problem problem) {
         return new ProblemJson(
@@ -31,6 +33,7 @@ public record ProblemJson(
                 problem.summary(),
                 problem.detail(),
                 problem.remedy(),
+                problem.id().guide().path(),
                 problem.message());
     }
 }

@@ -44,7 +44,7 @@ public final class IncarnationNumber {
             return read(dataPath.resolve(FILE));
         } catch (IOException e) {
             throw new IOException(
-                    e.getMessage() + "; see " + Guide.TROUBLESHOOTING.section("A node with a lost disk"), e);
+                    e.getMessage() + "; see " + Guide.REPLACE_HOST.path(), e);
         }
     }
 

@@ -95,7 +95,7 @@ public final class VoterStateFile {
             throw new IOException(
                     file + ": the voter state file is missing, although this node has run before. The node may have"
                             + " lost a promise and must not vote until it is replaced; see "
-                            + Guide.TROUBLESHOOTING.section("A node with a lost disk"));
+                            + Guide.REPLACE_HOST.path());
         }
         List<String> text = lines.get();
         if (text.size() < 2 || !text.get(0).equals(HEADER) || !text.get(1).startsWith(PROMISED)) {

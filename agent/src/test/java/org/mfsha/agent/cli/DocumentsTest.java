@@ -22,6 +22,7 @@ import org.mfsha.agent.config.Guide;
 /** Checks that the commands, options and links in the documentation exist. */
 final class DocumentsTest {
     private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
+    private static final Path GUIDE = Path.of("docs/guide");
 
     /**
      * Matches an mfsha command in inline code, at the start of a line, or after a prompt, a pipe, another command or
@@ -29,9 +30,6 @@ final class DocumentsTest {
      */
     private static final Pattern COMMAND =
             Pattern.compile("(?m)(?:`|^ *|# |\\$ |\\| |&& |root@\\S+ )mfsha ([a-z][^`|&;#()\n]*)");
-
-    private static final Pattern SECTION_REFERENCE =
-            Pattern.compile("Guide\\.([A-Z_]+)\\s*\\.section\\(\\s*\"([^\"]+)\"");
 
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
@@ -117,26 +115,37 @@ final class DocumentsTest {
         assertThat(broken).isEmpty();
     }
 
-    /** Some messages refer to a section of the documentation by its heading and installed path. */
     @Test
-    void sectionsReferencedByMessagesExist() throws Exception {
-        List<String> missing = new ArrayList<>();
-        int references = 0;
-        try (Stream<Path> sources = Files.walk(ROOT.resolve("agent/src/main/java"))) {
-            for (Path source : sources.filter(Files::isRegularFile).toList()) {
-                String text = Files.readString(source);
-                for (MatchResult match : matches(SECTION_REFERENCE, text).toList()) {
-                    references++;
-                    Path guide = Path.of("/usr/share/doc/mfsha")
-                            .relativize(Path.of(Guide.valueOf(match.group(1)).path()));
-                    if (!text(guide).contains("\n## " + match.group(2) + "\n")) {
-                        missing.add(match.group());
-                    }
-                }
+    void pagesThatMessagesNameExist() {
+        assertThat(Guide.values())
+                .allSatisfy(page -> assertThat(ROOT.resolve(GUIDE).resolve(page.fileName())).isRegularFile());
+    }
+
+    @Test
+    void indexAndMenuOfTheSiteListEveryPage() throws Exception {
+        Path docs = Path.of("docs");
+        String index = text(docs.resolve("README.md"));
+        String menu = text(Path.of("mkdocs.yml"));
+
+        assertThat(documents())
+                .filteredOn(page -> page.startsWith(docs) && !page.endsWith("docs/README.md"))
+                .allSatisfy(page -> assertThat(index).contains("](" + docs.relativize(page) + ")"))
+                .allSatisfy(page -> assertThat(menu).contains("- " + page + "\n"));
+    }
+
+    /** An administrator must not need the internals. The guide only offers the list of rare cases, for audits. */
+    @Test
+    void guideLinksToTheInternalsOnlyOnce() throws Exception {
+        List<String> links = new ArrayList<>();
+        for (Path page : documents()) {
+            if (page.startsWith(GUIDE)) {
+                matches(LINK, text(page))
+                        .map(link -> link.group(1))
+                        .filter(link -> link.matches(".*(internals/|decisions|ARCHITECTURE|native/).*"))
+                        .forEach(link -> links.add(page.getFileName() + ": " + link));
             }
         }
-        assertThat(missing).isEmpty();
-        assertThat(references).isPositive();
+        assertThat(links).containsExactly("what-can-i-lose.md: ../internals/rare-cases.md");
     }
 
     /** Returns the anchor that GitHub and other Markdown renderers generate for a heading. */

@@ -43,7 +43,7 @@ final class ReferenceTest {
         page.section("Hooks")
                 .paragraph("Hooks are programs that you install in `HOOKS_PATH/DIRECTORY`. "
                         + "The agent on a candidate runs them with one argument."
-                        + " See [how to use hooks](../guide/operations.md#run-hooks-when-the-leader-changes).")
+                        + " See [how to use hooks](../guide/hooks.md).")
                 .subsection("Directories and arguments");
         for (HookType type : HookType.values()) {
             page.item(type.directory() + " " + type.argument(), type.description());

@@ -37,7 +37,7 @@ final class ProblemIdTest {
     }
 
     @Test
-    void eachEntryStatesSeverityAndScopeOfTheTableAndCausesAndARemedy() throws IOException {
+    void eachEntryStatesSeverityScopeAndGuideOfTheTableAndCausesAndARemedy() throws IOException {
         for (MatchResult entry : entries()) {
             ProblemId id =
                     ProblemId.valueOf(entry.group(1).toUpperCase(Locale.ROOT).replace('-', '_'));
@@ -54,7 +54,8 @@ final class ProblemIdTest {
                     .as(id.label())
                     .containsPattern("Severity:\\*\\* " + severity + "\\.")
                     .contains("**Severity:** " + RecordJson.label(id.severity()))
-                    .contains("**Listed on:** " + scope, "**Usual causes:** ", "**Remedy:** ");
+                    .contains("**Listed on:** " + scope, "**Usual causes:** ", "**Remedy:** ")
+                    .containsPattern("Guide:\\*\\* \\[[^]]+]\\(\\.\\./guide/" + id.guide().fileName());
         }
     }
 

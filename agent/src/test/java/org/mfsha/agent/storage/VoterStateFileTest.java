@@ -52,7 +52,7 @@ final class VoterStateFileTest {
         Files.delete(file());
 
         assertThatThrownBy(() -> new VoterStateFile(file()).loadAtStartup(directory))
-                .hasMessageContaining("lost disk");
+                .hasMessageContaining("replace-host.md");
     }
 
     @Test

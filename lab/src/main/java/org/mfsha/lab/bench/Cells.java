@@ -92,7 +92,7 @@ final class Cells {
                     site("site-" + system + "-service", system, "HOST_LOST_WITH_SERVICE", 0.05, 1)))
             .toList();
 
-    /** The jobs of {@link #SITE} under the other faults that guarantees.md lists. */
+    /** The jobs of {@link #SITE} under the other faults that benchmarks.md lists. */
     private static final List<Cell> FAULTS = Stream.of(
                     "MASTER_KILLED", "MASTER_HUNG", "AGENT_KILLED", "CABLE_PULLED", "STANDBY_LOST")
             .map(Cells::fault)

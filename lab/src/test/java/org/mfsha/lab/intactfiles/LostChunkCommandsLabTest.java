@@ -341,7 +341,7 @@ class LostChunkCommandsLabTest {
         }
     }
 
-    /** The repair follows docs/guide/troubleshooting.md. */
+    /** The repair follows docs/guide/unreadable-file.md. */
     @Test
     @Tag("moosefs")
     @Tag("long")

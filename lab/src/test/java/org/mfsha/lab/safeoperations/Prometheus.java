@@ -20,7 +20,7 @@ import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Json;
 
 /**
- * Runs a Prometheus server on a lab host, with the configuration from the operations guide and the shipped alerting
+ * Runs a Prometheus server on a lab host, with the configuration from the guide and the shipped alerting
  * rules. The server is stopped together with the lab.
  */
 final class Prometheus {
@@ -38,7 +38,7 @@ final class Prometheus {
     /** Starts Prometheus on a client, and waits until it has scraped all three agents. */
     static Prometheus start(Cluster cluster) throws IOException, InterruptedException, TimeoutException {
         assumeTrue(Files.isExecutable(PROGRAM), "scripts/setup --tests installs " + PROGRAM);
-        String guide = Files.readString(ROOT.resolve("docs/guide/operations.md"));
+        String guide = Files.readString(ROOT.resolve("docs/guide/monitor.md"));
         int start = guide.indexOf("scrape_configs:");
         Host host = cluster.lab().host("client1");
         Path directory = Files.createDirectory(host.directory().resolve("prometheus"));

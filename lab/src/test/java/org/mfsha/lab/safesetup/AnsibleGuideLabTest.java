@@ -23,7 +23,6 @@ import org.mfsha.lab.system.Commands;
 @Timeout(1_800)
 class AnsibleGuideLabTest {
     private static final GuideDocument GUIDE = GuideDocument.read("docs/guide/ansible.md");
-    private static final GuideDocument OPERATIONS = GuideDocument.read("docs/guide/operations.md");
     private static final String OPTIONS = "nofail,mfsdelayedinit,x-systemd.after=mfsha-online.service";
 
     /** A mount in MooseFS's own notation, a service that would also start without it, and a file with one copy. */
@@ -100,10 +99,7 @@ class AnsibleGuideLabTest {
         Path dropIns = Files.createDirectory(hosts.machine("m1").file("/etc/systemd/system/app.service.d"));
         Files.write(
                 dropIns.resolve("override.conf"),
-                OPERATIONS
-                        .section("Make mounts and services wait for a leader")
-                        .getLast()
-                        .text());
+                GuideDocument.page("start-at-boot").blocks().getLast().text());
         shell("m1", "echo 'SILENCED_FINDINGS = single-copy' >>/etc/mfs/mfsha.cfg; mfsha reload");
 
         assertThat(attempt("m1", "systemctl daemon-reload; mfsha doctor -v").output())

@@ -1,9 +1,7 @@
 package org.mfsha.lab.safesetup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mfsha.lab.safesetup.GuideLabTest.OPERATIONS;
-import static org.mfsha.lab.safesetup.GuideLabTest.SETUP_OPTIONS;
-import static org.mfsha.lab.safesetup.GuideLabTest.TROUBLESHOOTING;
+import static org.mfsha.lab.safesetup.GuideDocument.page;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +28,7 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 @Timeout(2400)
 class FirstMonthLabTest {
-    private static final GuideDocument QUICK_START = GuideLabTest.GUIDE.getFirst();
+    private static final GuideDocument QUICK_START = page("quick-start");
 
     /** MooseFS needs a pass of its chunk loop to replace a missed copy. */
     private static final Duration REPLICATION_TIMEOUT = Duration.ofMinutes(8);
@@ -135,11 +133,11 @@ class FirstMonthLabTest {
                 .allMatch(line -> line.contains("background data writer - HUP/ERR detected on data pipe"));
 
         makeMountsAndServicesWait();
-        run(SETUP_OPTIONS, SETUP_OPTIONS.steps("Enable fsync on the chunkservers", Hosts.TRIO));
+        runFirstBlock("setup", "Enable fsync on the chunkservers");
         assertHealthy("the quick start");
         assertThat(shell("m1", "pgrep mfsmount")).isEqualTo(mount);
 
-        run(SETUP_OPTIONS, SETUP_OPTIONS.steps("Test a reboot", Hosts.TRIO));
+        runFirstBlock("reboot", "Reboot a host");
         assertHealthy("a reboot with step-down");
         for (String leader : List.of("m1", "m2")) {
             assertThat(shell(leader, "journalctl --unit=mfsha")).contains("stats file has been loaded");
@@ -147,7 +145,7 @@ class FirstMonthLabTest {
     }
 
     private void makeMountsAndServicesWait() throws Exception {
-        List<CodeBlock> files = OPERATIONS.section("Make mounts and services wait for a leader");
+        List<CodeBlock> files = page("start-at-boot").blocks();
         for (String name : Hosts.TRIO) {
             Machine host = hosts.machine(name);
             host.run("mkdir", "/etc/systemd/system/app.service.d");
@@ -179,9 +177,7 @@ class FirstMonthLabTest {
         assertThat(shell("m1", "cat /var/lib/mfsha/peer-sessions")).containsPattern("m2 \\d{13}");
         hosts.awaitReboot("m2", REINSTALL);
         runner.acceptFindings("single-copy"); // The chunks of m2 are lost too.
-        run(
-                TROUBLESHOOTING,
-                TROUBLESHOOTING.section("Replace the node").getFirst().steps(Hosts.TRIO));
+        runFirstBlock("replace-host", "Replace a host");
         shell("m2", "systemctl enable --now app");
         hosts.awaitSteadyState();
         shell("m1", "mfsha switchover m2"); // It must not report the dead mount again.
@@ -214,12 +210,11 @@ class FirstMonthLabTest {
     /** The stored membership has the old addresses, and the pause would last for an hour. */
     private void shutDownAndRenumber() throws Exception {
         shell("m1", "mfsha member prefer m3");
-        List<CodeBlock> renumbering = OPERATIONS.section("Move the site to other addresses");
-        run(OPERATIONS, renumbering.get(0).steps(Hosts.TRIO));
-        run(
-                OPERATIONS,
-                OPERATIONS.section("Shut down the whole site").getFirst().steps(Hosts.TRIO));
-        run(OPERATIONS, renumbering.get(1).steps(Hosts.TRIO));
+        GuideDocument renumbering = page("renumber");
+        List<CodeBlock> blocks = renumbering.section("Move the site to other addresses");
+        run(renumbering, blocks.get(0).steps(Hosts.TRIO));
+        runFirstBlock("shut-down", "Shut down");
+        run(renumbering, blocks.get(1).steps(Hosts.TRIO));
         shell("m1", "mfsha pause");
         onEveryHost("sed -i 's/10[.]77[.]0[.]/10.78.0./' /etc/hosts /etc/network/interfaces");
         for (String name : Hosts.TRIO) {
@@ -281,6 +276,11 @@ class FirstMonthLabTest {
         assertThat(Files.readString(errors))
                 .as("errors of the application on %s", name)
                 .isEmpty();
+    }
+
+    private void runFirstBlock(String name, String section) throws Exception {
+        GuideDocument page = page(name);
+        run(page, page.section(section).getFirst().steps(Hosts.TRIO));
     }
 
     private void run(GuideDocument document, List<Step> steps) throws Exception {

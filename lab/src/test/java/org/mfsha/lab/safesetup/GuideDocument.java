@@ -21,6 +21,11 @@ record GuideDocument(String name, List<CodeBlock> blocks) {
         return parse(name, lines(name));
     }
 
+    /** Reads a page of the guide, whose name has no directory and no extension. */
+    static GuideDocument page(String name) {
+        return read("docs/guide/" + name + ".md");
+    }
+
     /** Reads the quick start as "Other layouts" in setup.md changes it for a witness, and a dedicated master on m1. */
     static GuideDocument quickStartWithWitness() {
         return quickStartWithWitness("docs/guide/quick-start.md");

@@ -2,6 +2,7 @@ package org.mfsha.lab.safesetup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.mfsha.lab.safesetup.GuideDocument.page;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,19 +33,31 @@ import org.mfsha.lab.system.Await;
 @RequiresLab
 @Timeout(1200)
 class GuideLabTest {
-    static final GuideDocument SETUP_OPTIONS = GuideDocument.read("docs/guide/setup.md");
-    static final GuideDocument OPERATIONS = GuideDocument.read("docs/guide/operations.md");
-
-    /** Starts from the state that the operations guide leaves. */
-    static final GuideDocument TROUBLESHOOTING = GuideDocument.read("docs/guide/troubleshooting.md");
-
-    static final List<GuideDocument> GUIDE =
-            List.of(GuideDocument.read("docs/guide/quick-start.md"), SETUP_OPTIONS, OPERATIONS, TROUBLESHOOTING);
+    /** The pages in the order in which they are followed. Each starts from the state that the previous one leaves. */
+    private static final List<String> TOUR = List.of(
+            "new-file-system",
+            "switchover",
+            "reboot",
+            "maintenance",
+            "pause",
+            "change-settings",
+            "cluster-key",
+            "upgrade",
+            "status",
+            "after-takeover",
+            "monitor",
+            "health-checks",
+            "hooks",
+            "repair-standby",
+            "back-up",
+            "host-down",
+            "restore",
+            "replace-host",
+            "report-a-bug");
 
     private static final GuideDocument QUICK_START = GuideDocument.quickStartWithWitness();
-    private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness(SETUP_OPTIONS.name());
+    private static final GuideDocument OPTIONS = GuideDocument.quickStartWithWitness("docs/guide/setup.md");
     private static final String SETUP = "Create the cluster";
-    private static final String EMPTY_FILE_SYSTEM = "Start with an empty file system";
 
     private static final String TREE = "/mnt/mfs/projects";
 
@@ -114,31 +127,46 @@ class GuideLabTest {
     void everyCommandInGuideProducesDocumentedOutput() throws Exception {
         var runner = new GuideRunner(hosts);
         run(runner, QUICK_START, "1. Install the package");
-        String chapter = "";
-        boolean changed = false;
-        for (GuideDocument document : List.of(OPERATIONS, TROUBLESHOOTING)) {
-            for (CodeBlock block : document.blocks()) {
-                if (!block.chapter().equals(chapter)) {
-                    if (chapter.equals(EMPTY_FILE_SYSTEM)) { // It links to this setting, which the doctor recommends.
-                        run(runner, OPTIONS, "Enable fsync on the chunkservers");
-                    }
-                    if (changed) {
-                        failures.addAll(runner.alarms(chapter));
-                        changed = false;
-                    }
-                    chapter = block.chapter();
-                    prepare(chapter, runner);
-                }
-                if (block.isSeparate()) {
-                    continue;
-                }
-                for (Step step : block.steps(Hosts.NAMES)) {
-                    failures.addAll(runner.run(document, step));
-                    changed |= !GuideRunner.isReadOnly(step);
-                }
+        for (String name : TOUR) {
+            prepare(name, runner);
+            List<Step> steps = follow(runner, name);
+            if (name.equals("new-file-system")) { // It links to this setting, which the doctor recommends.
+                run(runner, OPTIONS, "Enable fsync on the chunkservers");
+            }
+            if (!steps.stream().allMatch(GuideRunner::isReadOnly)) {
+                failures.addAll(runner.alarms(name));
             }
         }
-        assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
+        addChunkserver(runner);
+        assertThat(shell("w1", "ls /mnt/mfs")).isEqualTo("projects");
+        assertThat(shell("w1", "mfsha archive list --from /root/mfsha-m1")).contains("Restorable versions");
+
+        follow(runner, "leave");
+
+        assertThat(shell("w1", "ls /mnt/mfs")).isEqualTo("projects");
+    }
+
+    /** Runs the commands of a page, except those of separate blocks, and returns them. */
+    private List<Step> follow(GuideRunner runner, String name) throws Exception {
+        GuideDocument page = page(name);
+        List<Step> steps = page.blocks().stream()
+                .filter(block -> !block.isSeparate())
+                .flatMap(block -> block.steps(Hosts.NAMES).stream())
+                .toList();
+        run(runner, page, steps);
+        return steps;
+    }
+
+    /** m1 has no chunkserver yet, so it stands for the new host. */
+    private void addChunkserver(GuideRunner runner) throws Exception {
+        GuideDocument page = page("add-chunkserver");
+        for (Step step : stepsOf(page, "Add a chunkserver")) {
+            run(runner, page, List.of(new Step(step.line(), List.of("m1"), step.command(), step.expectedOutput())));
+        }
+        Await.until(
+                "the third chunkserver",
+                Hosts.TIMEOUT,
+                () -> shell("m1", "mfsha status").contains("Chunkservers: 3 connected"));
     }
 
     @Test
@@ -166,13 +194,14 @@ class GuideLabTest {
         }
         shell("w1", "until mfscheckfile /mnt/mfs/existing | grep -E '2 (full )?copies'; do sleep 0.2; done");
 
-        run(runner, TROUBLESHOOTING, "Find the affected files");
-        run(runner, TROUBLESHOOTING, "Recover a file");
+        run(runner, page("unreadable-file"), "Find the affected files");
+        run(runner, page("unreadable-file"), "Recover a file");
         runner.substitute("vm/disk.img", "vm/'mail 1.db'");
         runner.substitute("monday/disk.img", "monday/'mail 1.db'");
         runner.substitute("skip=1 seek=1", "skip=0 seek=0");
-        for (Step step : stepsOf(TROUBLESHOOTING, "Recover a file")) {
-            run(runner, TROUBLESHOOTING, List.of(new Step(step.line(), step.hosts(), step.command(), List.of())));
+        GuideDocument page = page("unreadable-file");
+        for (Step step : stepsOf(page, "Recover a file")) {
+            run(runner, page, List.of(new Step(step.line(), step.hosts(), step.command(), List.of())));
         }
 
         throughNewMount("cmp vm/disk.img /root/disk.img; cmp 'vm/mail 1.db' '/root/mail 1.db'");
@@ -196,8 +225,8 @@ class GuideLabTest {
         String awaitCopies = "until mfscheckfile /mnt/mfs/%s | grep -E '2 (full )?copies'; do sleep 0.2; done";
         shell("w1", awaitCopies.formatted("overwritten"));
 
-        run(runner, TROUBLESHOOTING, "Find copies that differ");
-        run(runner, TROUBLESHOOTING, "Replace the wrong copies");
+        run(runner, page("wrong-data"), "Find copies that differ");
+        run(runner, page("wrong-data"), "Replace the wrong copies");
 
         shell("w1", awaitCopies.formatted("earlier"));
         assertThat(shell("m2", "ls /root/wrong-copies").lines()).hasSize(1);
@@ -217,9 +246,9 @@ class GuideLabTest {
         hosts.crash("m1");
         shell("m2", "systemctl start mfsha");
 
-        run(runner, TROUBLESHOOTING, "The cluster has no leader");
-        run(runner, TROUBLESHOOTING, "Force a failover after the leader is permanently lost");
-        run(runner, TROUBLESHOOTING, "Move a service from a failed host");
+        run(runner, page("no-leader"), "There is no leader");
+        run(runner, page("no-leader"), "Force a failover");
+        run(runner, page("move-service"), "Move a service from a failed host");
 
         assertMountServes("existing");
     }
@@ -236,7 +265,7 @@ class GuideLabTest {
         Await.until(
                 "the loss of the quorum", Hosts.TIMEOUT, () -> hosts.leader().isEmpty());
 
-        run(runner, TROUBLESHOOTING, "Start a plain mfsmaster as the last resort");
+        run(runner, page("last-resort"), "Start a plain mfsmaster as the last resort");
 
         assertMountServes("existing", "only-on-m2");
         shell("m2", "systemctl is-active moosefs-master");
@@ -292,7 +321,7 @@ class GuideLabTest {
         hosts.awaitReboot("m1");
         shell("m1", REINSTALL);
 
-        run(runner, TROUBLESHOOTING, "Serve from a copy of the archive");
+        run(runner, page("restore-from-backup"), "Start a master from the backup");
 
         assertThat(shell("w1", "cat /mnt/mfs/archived")).isEqualTo("archived");
         assertMountServes("archived", "existing");
@@ -339,16 +368,16 @@ class GuideLabTest {
         }
     }
 
-    /** Sets up the situation that the given chapter assumes. */
-    private void prepare(String chapter, GuideRunner runner) throws Exception {
-        switch (chapter) {
-            case "Check the cluster status" -> hosts.machine("m2").run("systemctl", "stop", "mfsha");
-            case "Files were deleted by mistake" -> {
-                hosts.machine("m2").run("systemctl", "start", "mfsha");
+    /** Sets up the situation that the given page assumes. */
+    private void prepare(String name, GuideRunner runner) throws Exception {
+        switch (name) {
+            case "back-up" -> runner.substitute("backup:", "root@w1:");
+            case "host-down" -> shell("m2", "systemctl stop mfsha");
+            case "restore" -> {
+                shell("m2", "systemctl start mfsha");
                 runner.substitute("2026-11-25 14:03:05", createAndRemoveDirectory());
             }
-            case "Serve without mfsha" ->
-                assertThat(hosts.machine("w1").run("ls", "/mnt/mfs")).isEqualTo("projects");
+            case "replace-host" -> run(runner, page(name), "If the host still has its configuration");
             default -> {}
         }
     }

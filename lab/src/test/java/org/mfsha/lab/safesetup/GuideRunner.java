@@ -74,9 +74,9 @@ final class GuideRunner {
     /**
      * Returns everything that would worry the operator of a healthy cluster. A state may take a moment to clear.
      *
-     * @param chapter the chapter that has just ended, for the descriptions
+     * @param task the task that has just ended, for the descriptions
      */
-    List<String> alarms(String chapter) throws Exception {
+    List<String> alarms(String task) throws Exception {
         hosts.awaitSteadyState();
         List<String> found = new ArrayList<>();
         for (String host : hosts.names()) {
@@ -84,7 +84,7 @@ final class GuideRunner {
                     RETRY_TIMEOUT, () -> hosts.machine(host).run("bash", "-c", LIST_ALARMS), String::isEmpty);
             alarms += takeNewErrors(host);
             if (!alarms.isEmpty()) {
-                found.add(host + " after \"" + chapter + "\":\n" + alarms);
+                found.add(host + " after \"" + task + "\":\n" + alarms);
             }
         }
         return found;

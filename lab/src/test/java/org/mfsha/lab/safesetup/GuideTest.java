@@ -2,6 +2,8 @@ package org.mfsha.lab.safesetup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that no command in the operator documentation is accidentally left out of {@link GuideLabTest}, and tests the
@@ -23,25 +25,37 @@ final class GuideTest {
     private static final Pattern COMMAND = Pattern.compile(
             "(?:\\S*[#$] .*|(?:mfsha|systemctl|apt|ssh|scp|curl|ip|make|bin/lab|mfsmaster|cp|mv|ln|ucarp) [^=]*)");
     private static final Pattern HEADING = Pattern.compile("### (mfsha .*)");
+    private static final Path ROOT = Path.of(System.getProperty("mfsha.root"));
+    private static final GuideDocument QUICK_START = GuideDocument.page("quick-start");
+
+    /** The commands for containers are run by {@code make containers}, which does not read them from the page. */
+    static List<String> documents() throws IOException {
+        try (Stream<Path> pages = Files.list(ROOT.resolve("docs/guide"))) {
+            return Stream.concat(
+                            Stream.of("README.md", "docs/reference/host-changes.md", "docs/reference/sizing.md"),
+                            pages.map(page -> ROOT.relativize(page).toString()).sorted())
+                    .filter(page -> !page.endsWith("containers.md"))
+                    .toList();
+        }
+    }
+
+    private static Stream<CodeBlock> blocks() throws IOException {
+        return documents().stream().flatMap(document -> GuideDocument.read(document).blocks().stream());
+    }
+
+    private static String labTests() throws IOException {
+        var sources = new StringBuilder();
+        Path directory = ROOT.resolve("lab/src/test/java/org/mfsha/lab/safesetup");
+        try (DirectoryStream<Path> tests = Files.newDirectoryStream(directory, "*LabTest.java")) {
+            for (Path test : tests) {
+                sources.append(Files.readString(test));
+            }
+        }
+        return sources.toString();
+    }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "README.md",
-                "docs/guide/demo.md",
-                "docs/guide/quick-start.md",
-                "docs/guide/faq.md",
-                "docs/reference/host-changes.md",
-                "docs/guide/setup.md",
-                "docs/guide/operations.md",
-                "docs/guide/troubleshooting.md",
-                "docs/guide/networks.md",
-                "docs/guide/proxmox.md",
-                "docs/guide/second-site.md",
-                "docs/guide/ansible.md",
-                "docs/reference/sizing.md",
-                "docs/guide/external-election.md"
-            })
+    @MethodSource("documents")
     void everyCommandBlockSpecifiesHostOrReasonForBeingUntested(String document) throws Exception {
         for (CodeBlock block : GuideDocument.read(document).blocks()) {
             String location = document + ":" + block.line();
@@ -68,27 +82,39 @@ final class GuideTest {
 
     @Test
     void everySeparateBlockIsInASectionThatALabTestNames() throws Exception {
-        Path sources = Path.of(System.getProperty("mfsha.root"), "lab/src/test/java/org/mfsha/lab/safesetup");
-        String test = Files.readString(sources.resolve("GuideLabTest.java"))
-                + Files.readString(sources.resolve("FirstMonthLabTest.java"));
-        assertThat(GuideLabTest.GUIDE.stream()
-                        .flatMap(document -> document.blocks().stream())
-                        .filter(CodeBlock::isSeparate))
+        String tests = labTests();
+
+        assertThat(blocks().filter(CodeBlock::isSeparate))
                 .isNotEmpty()
-                .allSatisfy(block -> assertThat(test).contains('"' + block.section() + '"'));
+                .allSatisfy(block -> assertThat(tests.contains('"' + block.section() + '"'))
+                        .as(block.section())
+                        .isTrue());
+    }
+
+    @Test
+    void everyPageWithCommandsToRunIsNamedByALabTest() throws Exception {
+        String tests = labTests();
+
+        assertThat(documents().stream()
+                        .filter(page -> page.startsWith("docs/guide/"))
+                        .filter(page -> GuideDocument.read(page).blocks().stream().anyMatch(CodeBlock::isRunnable))
+                        .filter(page -> !tests.contains('"' + page + '"'))
+                        .map(page -> page.replaceAll("docs/guide/|\\.md", ""))
+                        .filter(name -> !tests.contains('"' + name + '"')))
+                .isEmpty();
     }
 
     @Test
     void readmeInstallsWithCommandsOfQuickStartInSameOrder() {
         List<String> readme = commandsOnHosts(GuideDocument.read("README.md").blocks());
         assertThat(readme).isNotEmpty();
-        assertThat(commandsOnHosts(GuideLabTest.GUIDE.getFirst().blocks())).containsSubsequence(readme);
+        assertThat(commandsOnHosts(QUICK_START.blocks())).containsSubsequence(readme);
     }
 
     /** A command counts once for each host. No block is exempt, and no line may combine several commands. */
     @Test
     void quickStartReachesAFailoverWithAtMostTenCommandsOnAllHostsTogether() {
-        List<CodeBlock> blocks = GuideLabTest.GUIDE.getFirst().blocks();
+        List<CodeBlock> blocks = QUICK_START.blocks();
         List<String> commands = commandsOnHosts(blocks);
         int builds = 1;
         int copies = Hosts.TRIO.size() - 1;
@@ -113,7 +139,7 @@ final class GuideTest {
     void continuousIntegrationRunsEveryMakeCommandOfReadme() throws Exception {
         var scripts = new StringBuilder();
         for (String file : List.of(".github/workflows/ci.yml", ".ci/run", "scripts/testrun/suites.py")) {
-            scripts.append(Files.readString(Path.of(System.getProperty("mfsha.root"), file)));
+            scripts.append(Files.readString(ROOT.resolve(file)));
         }
         assertThat(steps(GuideDocument.read("README.md").blocks()).filter(Step::isMakeTarget))
                 .isNotEmpty()
@@ -133,7 +159,7 @@ final class GuideTest {
     void everyCommandInReferenceHasExampleInGuide() throws Exception {
         List<String> exampleLines = examples();
         List<String> commands =
-                Files.readAllLines(Path.of(System.getProperty("mfsha.root"), "docs/reference/manual.md")).stream()
+                Files.readAllLines(ROOT.resolve("docs/reference/manual.md")).stream()
                         .map(HEADING::matcher)
                         .filter(Matcher::matches)
                         .map(heading -> heading.group(1))
@@ -142,9 +168,8 @@ final class GuideTest {
         assertThat(commands).allSatisfy(command -> assertThat(exampleLines).anyMatch(line -> line.contains(command)));
     }
 
-    private static List<String> examples() {
-        return GuideLabTest.GUIDE.stream()
-                .flatMap(part -> part.blocks().stream())
+    private static List<String> examples() throws IOException {
+        return blocks()
                 .filter(block -> !NON_COMMAND_LANGUAGES.contains(block.infoString()))
                 .flatMap(block -> block.text().stream())
                 .toList();

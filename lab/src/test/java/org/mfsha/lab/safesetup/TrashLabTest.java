@@ -76,7 +76,7 @@ class TrashLabTest {
     }
 
     private static String guide(Path home, Instant before) {
-        return GuideDocument.read("docs/guide/troubleshooting.md").section("Restore files from the trash").stream()
+        return GuideDocument.page("undelete").blocks().stream()
                 .flatMap(block -> block.text().stream())
                 .collect(Collectors.joining("\n"))
                 .replace("mfsmount", "mfsmount -H " + Lab.VIRTUAL_IP)

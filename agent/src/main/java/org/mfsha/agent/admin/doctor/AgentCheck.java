@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 import org.mfsha.agent.status.Status;
@@ -74,7 +73,7 @@ public record AgentCheck(Optional<Status> status, String error, boolean hasRunBe
                         "the cluster started after a power failure or crash, at " + takeover.startedAt(),
                         "the last changes may be lost, and so may 30 s of file contents if chunkservers without"
                                 + " HDD_FSYNC_BEFORE_CLOSE = 1 lost power too",
-                        "see " + Guide.TROUBLESHOOTING.section("After a power failure"))));
+                        "check the files that were being written")));
         findings.addAll(status.problems());
         return findings;
     }

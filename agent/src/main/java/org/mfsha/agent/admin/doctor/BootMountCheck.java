@@ -2,7 +2,6 @@ package org.mfsha.agent.admin.doctor;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 
@@ -30,8 +29,7 @@ record BootMountCheck(MountEntry mount, String onlineUnit, List<String> earlySer
             findings.add(ProblemId.MOUNT_AT_BOOT.local(
                     "the mount " + mount.directory() + " can fail or block the boot while there is no leader",
                     "after a power failure, this host can boot before a leader is elected. Each service that uses the"
-                            + " mount must also wait for it; see "
-                            + Guide.OPERATIONS.section("Make mounts and services wait for a leader"),
+                            + " mount must also wait for it",
                     "in line " + mount.line() + " of /etc/fstab, " + String.join(", and ", edits)));
         }
         if (!mount.isAutomount()) {

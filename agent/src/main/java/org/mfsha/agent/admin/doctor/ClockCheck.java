@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.status.Problem;
 import org.mfsha.agent.status.ProblemId;
 
@@ -48,6 +47,6 @@ public record ClockCheck(String source) implements Check {
                 "if it is paused as the leader, it briefly answers clients after it resumes, even though"
                         + " another node has taken over",
                 "run `mfsha step-down` on this node before the virtual machine is paused, including for a"
-                        + " snapshot or backup; see " + Guide.PROXMOX.path()));
+                        + " snapshot or backup"));
     }
 }

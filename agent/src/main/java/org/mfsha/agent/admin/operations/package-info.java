@@ -10,7 +10,7 @@
  *   <li>Write the CLI command in {@code cli} and register it in {@code Cli.commands}. The manual page and shell
  *       completion are generated from it.
  *   <li>{@code ReferenceTest} regenerates {@code docs/reference/manual.md}. {@code GuideTest} requires an example in
- *       {@code docs/guide/operations.md} or {@code docs/guide/troubleshooting.md}.
+ *       a page in {@code docs/guide}.
  * </ol>
  *
  * <p>{@link org.mfsha.agent.admin.operations.OperationRouter} forwards operations between agents and returns their

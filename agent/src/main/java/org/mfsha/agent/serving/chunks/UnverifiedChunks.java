@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.mfsha.agent.config.Guide;
 import org.mfsha.agent.serving.tasks.LeaderTask;
 import org.mfsha.agent.serving.vip.MasterEndpoint;
 import org.mfsha.agent.status.Problem;
@@ -96,7 +95,6 @@ final class UnverifiedChunks implements LeaderTask {
         return Optional.of(ProblemId.CHUNKS_MISSING.problem(
                 Problem.CLUSTER,
                 missing + " chunks have no valid copy, and " + cause,
-                "keep all snapshots. Before you run mfsfilerepair, read "
-                        + Guide.TROUBLESHOOTING.section("A file is unreadable after a takeover")));
+                "keep all snapshots, and do not run mfsfilerepair before you have read the guide"));
     }
 }

@@ -298,7 +298,7 @@ function renderProblems(groups) {
     const effects = consequences.map(problem => "as a result (" + problem.id + "): " + problemHeadline(problem));
     return element("li", {}, element("b", { className: critical ? "critical" : cause.severity }, cause.id),
       " ", ...withCommands(toSentence(problemHeadline(cause))),
-      ...[cause.detail, ...effects, cause.remedy].filter(Boolean)
+      ...[cause.detail, ...effects, cause.remedy, "see `" + cause.guide + "`"].filter(Boolean)
         .map(text => element("p", {}, ...withCommands(toSentence(text)))));
   }));
 }

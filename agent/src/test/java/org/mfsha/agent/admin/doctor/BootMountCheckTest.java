@@ -56,7 +56,7 @@ final class BootMountCheckTest {
 
     @Test
     void lineOfTheGuidePasses() throws Exception {
-        String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/guide/operations.md"));
+        String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/guide/start-at-boot.md"));
 
         assertThat(report(guide).passed()).containsExactly("the mount /mnt/mfs at boot");
     }
