@@ -69,7 +69,6 @@ class Cell:
     def __init__(self, records):
         self.records = records
         self.trials = published(records)
-        self.first_series = [each for each in records if each["series"] == 1 and each["outcome"] == "ok"]
         newest = (self.trials or records)[-1]
         self.name, self.kind, self.parameters = newest["cell"], newest["kind"], newest["parameters"]
         self.planned, self.environment = newest["planned"], environment(newest)

@@ -1,8 +1,7 @@
-"""Draws the charts as SVG."""
+"""Draws the chart as SVG."""
 from html import escape
 from statistics import median
 
-from . import registration
 from .cells import NoData
 from .figures import NOT_COMPARABLE, Figures
 
@@ -56,35 +55,3 @@ def image(title, height, parts):
         *parts,
         "</svg>\n",
     ])
-
-
-def draw_throughput(data):
-    """Returns the metadata job's speed over time, with one panel per cell. Each line shows the trial with the median speed."""
-    title = "Speed of a sequential job across a takeover, relative to the time before"
-    colors = dict(zip(registration.VARIANTS, ("#8c959f", "#0969da")))
-    left, right, panel_height, top_percent = 70, WIDTH - 25, 100, 150
-    cells = sorted((c for c in data.of_kind("registration") if c.parameters["activity"] == "jobs"), key=lambda c: c.parameters["chunkservers"])
-    lines = {
-        (cell.name, variant): registration.relative_speeds(
-            sorted(cell.values(variant), key=lambda result: registration.speed(result, "metadata"))[len(cell.trials) // 2], "metadata")
-        for cell in cells for variant in colors
-    }
-    steps = max(map(len, lines.values()), default=1)
-    scale, bottom = (right - left) / steps, 35
-    parts = [text(20, 30, title, ' font-weight="bold" font-size="16"')]
-    for cell in cells:
-        parts.append(text(left, bottom + 30, f"{cell.parameters['chunkservers']} chunkservers", ' font-weight="bold"'))
-        for index, (variant, color) in enumerate(colors.items()):
-            parts.append(text(300 + 130 * index, bottom + 30, f"{variant}: {registration.median_speed(cell, variant):.0f} %", f' fill="{color}"'))
-        bottom += panel_height + 35
-        for percent in (0, 50, 100):
-            y = round(bottom - panel_height * percent / top_percent)
-            parts += [f'<path d="M{left} {y}H{right}" stroke="#d1d9e0"/>', text(left - 8, y + 5, f"{percent} %", ' text-anchor="end"')]
-        for variant, color in colors.items():
-            points = (f"{left + scale * (step + 0.5):.0f},{bottom - panel_height * min(percent / top_percent, 1):.0f}"
-                      for step, percent in enumerate(lines[cell.name, variant]))
-            parts.append(f'<polyline points="{" ".join(points)}" fill="none" stroke="{color}" stroke-width="2"/>')
-    for step in range(registration.BASELINE_STEPS, steps, 10):
-        second = (step - registration.BASELINE_STEPS) * registration.STEP_MS // 1000
-        parts.append(text(left + scale * step, bottom + 20, f"{second} s" if second else "host lost", ' text-anchor="middle"'))
-    return image(title, bottom + 35, parts)

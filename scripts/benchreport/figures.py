@@ -82,18 +82,13 @@ class Data:
             raise NoData
         return rounds
 
-    def results(self, name, series):
-        """Returns the results of a cell's `published` series, or of its `first` one."""
-        cell = self.cell(name)
-        return {"published": cell.results, "first": [trial["result"] for trial in cell.first_series]}[series]
-
-    def crashes(self, system, series="published"):
+    def crashes(self, system):
         """Returns all crashes of one system under busy jobs."""
-        return [crash for result in self.results(f"retry-errors-{system}", series) for crash in result["crashes"]]
+        return [crash for result in self.cell(f"retry-errors-{system}").results for crash in result["crashes"]]
 
-    def application_speeds(self, program, reference="plain", cell="applications", series="published"):
+    def application_speeds(self, program, reference="plain", cell="applications"):
         """Returns for each trial the median of a program's speed with mfsha, in percent of that in another cluster."""
-        trials = [result["turns_ms"] for result in self.results(cell, series)]
+        trials = self.cell(cell).values("turns_ms")
         return [median(100 * turn[reference][program] / turn["mfsha"][program] for turn in turns) for turns in trials]
 
     def text(self, name):
@@ -129,12 +124,6 @@ class Figures:
         """The commits and the environment of the trials that `compared_stall` uses."""
         cell = self._data.comparable(name)
         return f"commit {', '.join(each[:8] for each in cell.commits)} on {cell.environment}" if cell else NOT_COMPARABLE
-
-    def first_stall(self, name):
-        """The median stall of a cell's first series, with its commit and its number of trials."""
-        trials = self._data.cell(name).first_series
-        stall = middle(max(trial["result"]["slowest_ms"].values()) for trial in trials)
-        return f"{seconds(stall)} s (commit {trials[0]['commit'][:8]}, {len(trials)} trials)"
 
     def job_speed(self, name, variant):
         """The speed of the sequential metadata job during registration."""
@@ -185,15 +174,15 @@ class Figures:
         counts = [record[key] for record in self._loss_records(name) if key in record]
         return f"{sum(counts):,}" if counts else "-"
 
-    def retry_error_rate(self, system, series="published"):
+    def retry_error_rate(self, system):
         """The share of busy jobs that got a false error in a crash, with the counts behind it."""
-        crashes = self._data.crashes(system, series)
+        crashes = self._data.crashes(system)
         failed = [bool(errors) for crash in crashes for errors in crash["job_errors"]]
         return f"{100 * sum(failed) / len(failed):.0f} % ({sum(failed)} of {len(failed)} jobs in {len(crashes)} crashes)"
 
-    def broken_locks(self, system, harm, series="published"):
+    def broken_locks(self, system, harm):
         """The number of crashes after which a mkdir lock had `no_holder` or `two_holders`, and that of all crashes."""
-        crashes = self._data.crashes(system, series)
+        crashes = self._data.crashes(system)
         return f"{sum(crash[harm] for crash in crashes)} of {len(crashes)}"
 
     def round_trip(self, name, *keys):
@@ -240,9 +229,9 @@ class Figures:
         rounds = self._data.rounds(system, fault)
         return f"{sum(bool(each[harm]) for each in rounds)} of {len(rounds)}"
 
-    def application_speed(self, program, cell="applications", series="published"):
+    def application_speed(self, program, cell="applications"):
         """The speed of a program with mfsha, in percent of its speed with plain MooseFS in the same turn."""
-        return f"{median(self._data.application_speeds(program, cell=cell, series=series)):.0f} %"
+        return f"{median(self._data.application_speeds(program, cell=cell)):.0f} %"
 
     def count(self, file, *keys):
         """The integer, or the length of the list, at a path of keys in FILE.json."""

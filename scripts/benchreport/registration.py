@@ -1,7 +1,6 @@
 """Evaluates the cells that compare paced with unpaced chunk registration."""
 from statistics import mean, median
 
-VARIANTS = ("unpaced", "paced")
 # A job's operations are counted per step, starting six steps before the fault.
 STEP_MS, BASELINE_STEPS = 500, 6
 # The takeover itself is measured by the stall.

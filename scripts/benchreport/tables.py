@@ -14,6 +14,20 @@ SITE_COLUMNS = {
     ("mfsha", "host-lost-with-service"): "mfsha: service moves",
     ("plain", "host-lost-with-service"): "plain: service moves",
 }
+TOOLS = {"how-to": "ucarp (how-to)"}
+CONVERGED = {
+    "converged-switchover": "switchover",
+    "converged-switchover-default-delay": "the same with `MASTER_RECONNECTION_DELAY = 5`",
+    "converged-switchover-plain": "plain MooseFS: clean restart of mfsmaster",
+    "converged-standby-loss": "loss of a standby's host",
+    "converged-standby-loss-3-chunkservers": "the same with three chunkservers on that host",
+    "converged-standby-loss-plain": "plain MooseFS: loss of a host without the master",
+    "converged-host-loss": "loss of the leader's host",
+    "converged-host-loss-1m": "the same with a million files",
+    "converged-host-loss-5m": "the same with five million files",
+    "converged-host-loss-3-copies": "the same with few files, and three copies of each chunk",
+    "converged-host-loss-plain": "plain MooseFS: loss of the master's host, which returns at once",
+}
 # The operation, the number of active connections and the number of idle ones.
 OVERHEAD_LOADS = [
     ("read", 1, 0), ("change", 1, 0), ("read", 32, 0), ("mixed", 32, 0), ("change", 32, 0),
@@ -54,7 +68,8 @@ def misses_target(cell):
     return is_subject and median(cell.stalls()) > TARGET_MS
 
 
-def stall_row(cell):
+def stall_columns(cell):
+    """Returns the median stall, its range, the time of the registration, and the problems."""
     times, registered = cell.stalls(), cell.values("registered_ms")
     copies = [pair for counts in cell.values("written_chunks_by_copies") for pair in counts.items()]
     problems = {
@@ -65,7 +80,6 @@ def stall_row(cell):
     }
     notes = [f"**above {TARGET_MS // 1000} s**"] * misses_target(cell) + [f"{n} {what}" for what, n in problems.items() if n]
     return [
-        cell.name,
         cell.bound() + seconds(median(times)),
         f"{seconds(min(times))} to {cell.bound(max(times))}{seconds(max(times))}",
         seconds(median(registered)) if registered else "-",
@@ -73,10 +87,16 @@ def stall_row(cell):
     ]
 
 
+def stall_row(cell):
+    tool, fault, files, mounts = (cell.parameters[key] for key in ("tool", "fault", "files", "mounts"))
+    return [TOOLS.get(tool, tool), fault.replace("-", " "), f"{files:,}", mounts, *stall_columns(cell)]
+
+
 def stalls(data):
     order = ("fault", "files", "mounts", "chunkservers")
     cells = sorted(data.of_kind("stall"), key=lambda cell: [cell.parameters[key] for key in order])
-    return tables_by_environment(["cell", "median stall", "range", "registered", "problems"], cells, stall_row)
+    headers = ["tool", "fault", "files", "mounts", "median stall", "range", "registered", "problems"]
+    return tables_by_environment(headers, cells, stall_row)
 
 
 def protection(data):
@@ -94,24 +114,12 @@ def protection(data):
 
 
 def converged(data):
-    return table(["cell", "median stall", "range", "problems"], [row[:3] + row[4:] for row in map(stall_row, data.of_kind("converged"))])
-
-
-def large_row(cell):
-    systems = [cell.values(system) for system in ("mfsha", "plain")]
-    all_back = (seconds(median(trial["all_back_ms"] for trial in trials)) for trials in systems)
-    slowest = (seconds(median(max(trial["slowest_ms"].values()) for trial in trials)) for trials in systems)
-    cpu = [trial["agent_cpu_milli"] / 10 for trial in systems[0] if "agent_cpu_milli" in trial]
-    failures = sum(bool(trial["incidents"]) for trial in systems[0])
-    return [f"{cell.parameters['mounts']:,}", *all_back, *slowest, f"{median(cpu):.1f} %" if cpu else "-", f"{failures} of {len(systems[0])}"]
-
-
-def large(data):
-    headers = [
-        "mounts", "all back, seconds", "plain", "real mount's wait, seconds", "plain", "CPU of the leader's agent",
-        "proxy failed",
-    ]
-    return table(headers, [large_row(cell) for cell in sorted(data.of_kind("large"), key=lambda cell: cell.parameters["mounts"])])
+    cells = {cell.name: cell for cell in data.of_kind("converged")}
+    rows = []
+    for name in filter(cells.get, {**CONVERGED, **cells}):
+        stall, spread, _, problems = stall_columns(cells[name])
+        rows.append([CONVERGED.get(name, name), stall, spread, problems])
+    return table(["event", "median stall", "range", "problems"], rows)
 
 
 def releases(data, name):
@@ -125,19 +133,24 @@ def recovery_tail(trials):
     return seconds(middle(trial["direct_ms"] - trial["all_back_ms"] for trial in trials))
 
 
-def handover(data):
-    """Omits the cells whose trials are too old to have counted the connections."""
+def large(data):
     rows = []
     for cell in sorted(data.of_kind("large"), key=lambda cell: cell.parameters["mounts"]):
-        for system, label in releases(data, cell.name).items():
-            trials, mounts = cell.values(system), cell.parameters["mounts"]
-            if all("connections" in trial for trial in trials):
-                rows.append([
-                    f"{mounts:,}", label, f"{median(trial['connections'] for trial in trials) / mounts:.2f}",
-                    seconds(median(max(trial["slowest_ms"].values()) for trial in trials)),
-                    seconds(median(trial["all_back_ms"] for trial in trials)), recovery_tail(trials),
-                ])
-    headers = ["mounts", "agents", "connections per mount", "real mount's wait", "all back", "rest of the recovery"]
+        for system, label in {**releases(data, cell.name), "plain": "plain MooseFS"}.items():
+            trials, has_agents = cell.values(system), system != "plain"
+            cpu = [trial["agent_cpu_milli"] / 10 for trial in trials if "agent_cpu_milli" in trial]
+            failures = f"{sum(bool(trial['incidents']) for trial in trials)} of {len(trials)}"
+            rows.append([
+                f"{cell.parameters['mounts']:,}", label,
+                seconds(median(max(trial["slowest_ms"].values()) for trial in trials)),
+                seconds(median(trial["all_back_ms"] for trial in trials)),
+                *((recovery_tail(trials), failures) if has_agents else ("-", "-")),
+                f"{median(cpu):.1f} %" if cpu else "-",
+            ])
+    headers = [
+        "mounts", "cluster", "real mount's wait", "all mounts back", "rest of the recovery", "proxy failed",
+        "CPU of the leader's agent",
+    ]
     return table(headers, rows)
 
 
@@ -184,7 +197,7 @@ def wrong_reads(data):
     groups = {}
     for file in sorted((data.docs / "reference/benchmarks/wrong-reads").glob("*/*.jsonl")):
         settings, *records = (json.loads(line) for line in file.read_text().splitlines())
-        system = "plain MooseFS" if settings["plain"] else f"commit {file.parent.name}"
+        system = "plain MooseFS" if settings["plain"] else f"mfsha, commit {file.parent.name}"
         groups.setdefault((system, settings["moosefs"]), []).extend(r for r in records if r["record"] == "takeover")
     if not groups:
         raise NoData
@@ -219,17 +232,15 @@ def limits(data):
 def pacing(data):
     rows = []
     for cell in sorted(data.of_kind("registration"), key=lambda c: (c.parameters["activity"] == "idle", c.parameters["chunkservers"])):
-        for variant in registration.VARIANTS:
-            results, idle = cell.values(variant), cell.parameters["activity"] == "idle"
-            clients = ["-"] * 4 if idle else [
-                *(f"{registration.median_speed(cell, variant, job):.0f} %" for job in ("metadata", "small_files")),
-                seconds(median(max(result["slowest_ms"].values()) for result in results)),
-                sum(sum(result["errors"].values()) for result in results),
-            ]
-            registered = seconds(median(result["registered_ms"] for result in results))
-            ratio = f" ({registration.slowdown(cell):.2f} times)" * (variant == "paced")
-            rows.append([f"{cell.parameters['chunkservers']}{', idle clients' * idle}", variant, *clients, registered + ratio])
-    return table(["chunkservers", "registration", "metadata job", "small files", "stall", "errors", "registered"], rows)
+        results, idle = cell.values("paced"), cell.parameters["activity"] == "idle"
+        clients = ["-"] * 4 if idle else [
+            *(f"{registration.median_speed(cell, 'paced', job):.0f} %" for job in ("metadata", "small_files")),
+            seconds(median(max(result["slowest_ms"].values()) for result in results)),
+            sum(sum(result["errors"].values()) for result in results),
+        ]
+        registered = seconds(median(result["registered_ms"] for result in results))
+        rows.append([cell.parameters["chunkservers"], "idle" if idle else "busy", *clients, registered])
+    return table(["chunkservers", "clients", "metadata job", "small files", "stall", "errors", "registered"], rows)
 
 
 def baseline_header(data, name):
@@ -397,7 +408,7 @@ SECTIONS = {
     "pacing": pacing, "protection": protection, "converged": converged, "demo output": demo_output, "site": site,
     "applications": applications, "large": large, "limits": limits, "delayed overhead": delayed_overhead,
     "delayed applications": lambda data: applications(data, "applications-1ms"), "retry errors": retry_errors,
-    "handover": handover, "late mounts": late_mounts, "dead host": dead_host, "wrong reads": wrong_reads,
+    "late mounts": late_mounts, "dead host": dead_host, "wrong reads": wrong_reads,
     "reading": lambda data: applications(data, "reading-1ms"),
     "reading with a distant standby": lambda data: applications(data, "reading-standby-10ms"),
 }

@@ -101,9 +101,7 @@ final class Cells {
     private static final List<Cell> LARGE = List.of(
             large(2, 3, true),
             large(50, 1, false),
-            large(1_000, 3, false),
             large(3_000, 3, true),
-            large(6_000, 3, false),
             limit("mounts", new LargeSiteTrial(9_000)),
             limit("chunkservers", new LargeSiteTrial(Case.HOST_LOSS, 100, 50, 0, 200)),
             limit("open-files", new LargeSiteTrial(Case.HOST_LOSS, 500, 20_000, 0, 0)),

@@ -265,7 +265,7 @@ class ReportIT {
     void retryErrorRateCountsEachJobOncePerCrash() throws Exception {
         Files.writeString(readme, """
                 <span data-figure="retry_error_rate mfsha"></span>
-                <span data-figure="broken_locks mfsha no_holder first"></span>
+                <span data-figure="broken_locks mfsha no_holder"></span>
                 <!-- retry errors -->
                 <!-- end -->
                 """);
@@ -395,20 +395,18 @@ class ReportIT {
         Files.writeString(runs.resolve("takeovers-1.jsonl"), run.formatted("CUT", 3));
         Files.writeString(runs.resolve("takeovers-2.jsonl"), run.formatted("SWITCHOVER", 0));
 
-        assertThat(report()).contains("| commit abcdef01 | 4.59.2 | 1, 0, 1 | 1 of 2 | 2 | 4 | 1,200 |");
+        assertThat(report()).contains("| mfsha, commit abcdef01 | 4.59.2 | 1, 0, 1 | 1 of 2 | 2 | 4 | 1,200 |");
     }
 
     @Test
-    void handoverIsComparedWithTheBaseline() throws Exception {
-        Files.writeString(readme, "<!-- handover -->\n<!-- end -->\n");
-        String system = "{'all_back_ms': 2000, 'direct_ms': %d, 'connections': %d, 'slowest_ms': {'job': 1000}, "
-                + "'incidents': []}";
+    void manyMountsAreComparedWithTheBaseline() throws Exception {
+        Files.writeString(readme, "<!-- large -->\n<!-- end -->\n");
+        String system = "{'all_back_ms': 2000, 'direct_ms': %d, 'slowest_ms': {'job': 1000}, 'incidents': []}";
         String result = "{'baseline_commit': 'abcdef012345', 'plain': %1$s, 'mfsha': %1$s, 'baseline': %2$s}"
-                .formatted(system.formatted(5000, 2), system.formatted(9000, 4));
+                .formatted(system.formatted(5000), system.formatted(9000));
         append("large", record("large", "large", result));
 
-        assertThat(report())
-                .contains("| 2 | mfsha | 1.00 | 1.0 | 2.0 | 3.0 |", "| 2 | commit abcdef01 | 2.00 | 1.0 | 2.0 | 7.0 |");
+        assertThat(report()).contains("| 2 | mfsha | 1.0 | 2.0 | 3.0 |", "| 2 | commit abcdef01 | 1.0 | 2.0 | 7.0 |");
     }
 
     @Test
