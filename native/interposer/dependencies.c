@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Determines the last changelog entry that can have changed the reply to a query. docs/internals/interposer.md explains
- * the rules, which follow from filesystem.c and matoclserv.c, 3.0.117 to 4.59.2.
+ * the idea. The rules follow from filesystem.c and matoclserv.c, 3.0.117 to 4.59.2.
  *
  * Each entry stores its version under the keys of what it changes, and a reply waits for the highest version under the
  * keys of what it shows. The table does not store the keys, so a collision only makes a reply wait for longer. An entry

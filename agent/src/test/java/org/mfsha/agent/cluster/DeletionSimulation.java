@@ -29,7 +29,7 @@ import org.mfsha.moosefs.recovery.deletions.Deletion;
  *   <li>After the faults have ended, all commands are released and resolved in time, and all records become empty.
  * </ul>
  *
- * <p>docs/internals/recovery.md lists the cases in which a takeover may lose a command. Such a command is
+ * <p>docs/internals/rare-cases.md lists the cases in which a takeover may lose a command. Such a command is
  * <i>exposed</i> until the cluster has had time to restore its records. Nodes restart only after that time.
  */
 final class DeletionSimulation {

@@ -66,7 +66,7 @@ final class OutageBounds {
 
     /**
      * Appends to a file wait this long if the end of a write to that file was lost with the leader
-     * (docs/internals/recovery.md).
+     * (docs/internals/rare-cases.md).
      */
     static final long LOST_WRITE_END_MILLIS = 20_000;
 

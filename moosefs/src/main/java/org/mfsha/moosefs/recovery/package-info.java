@@ -5,7 +5,7 @@
  * register again, and the state that the previous master held only in memory. Until both are rebuilt, some of its
  * replies are wrong and some requests are harmful. {@link org.mfsha.moosefs.recovery.RecoveryPolicy} delays, retries or
  * corrects those requests individually, and finally hands each client over to a direct connection.
- * {@code docs/internals/recovery.md} lists every case.
+ * {@code docs/internals/recovery.md} explains each protection.
  *
  * <p>Each protection has a subpackage that owns its tables, and one class that only the policy calls. A protection does
  * not call another one, except for the queries of {@code LockView} and {@code LateMountView}. All of them share the

@@ -17,7 +17,7 @@ import org.mfsha.moosefs.takeover.commands.ChunkResolution;
 
 /**
  * Records the results of applications, and checks each {@link Invariant} against them. It uses nothing of the policy
- * except its reports. Each exception is plain MooseFS's behaviour, or listed in docs/internals/recovery.md.
+ * except its reports. Each exception is plain MooseFS's behaviour, or listed in docs/internals/rare-cases.md.
  */
 final class Ledger {
     /** How long a cache invalidation may be under way: it is sent together with the writer's reply. */

@@ -192,7 +192,7 @@ final class SharedNames {
         return records.snapshot();
     }
 
-    /** Marks the calls to which one of the exceptions in docs/internals/recovery.md applies. */
+    /** Marks the calls to which one of the exceptions in docs/internals/rare-cases.md applies. */
     void masterStarted(Metadata metadata) {
         for (Call call : calls) {
             call.unprotected |= recordsLost;

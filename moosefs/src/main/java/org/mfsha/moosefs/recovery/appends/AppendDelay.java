@@ -18,7 +18,8 @@ import org.mfsha.moosefs.takeover.clients.InheritedState;
  * another append. A reservation therefore waits until its file {@link #hasFinalLength}, which covers these offsets. It
  * need not wait if the master {@link #hasAllReservations}, and it stops waiting if it {@link #mustOvertake}.
  *
- * <p>The section "Timeouts" of docs/internals/recovery.md lists the bounds of these waits. Most are in {@link Sessions}.
+ * <p>The section "Timeouts" of docs/internals/recovery.md lists the bounds of these waits. Most are in
+ * {@link Sessions}.
  */
 final class AppendDelay {
     /**
