@@ -5,10 +5,22 @@ docs_dir: build/site-source
 site_dir: build/site
 use_directory_urls: false
 theme:
-  name: readthedocs
-  highlightjs: false  # It would be loaded from another site.
+  name: material
+  font: false  # It would be loaded from another site.
+  icon: {logo: material/server-network}
+  features: [navigation.tabs, navigation.sections, navigation.top, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: blue grey
+      toggle: {icon: material/weather-night, name: Dark colors}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: blue grey
+      toggle: {icon: material/weather-sunny, name: Light colors}
 extra_css: [docs/site.css]
 markdown_extensions:
+  - pymdownx.highlight
   - pymdownx.superfences
   - toc: {permalink: true}
 nav:
