@@ -22,7 +22,7 @@ LAB        = scripts/moosefs $(MOOSEFS) "$$JAVA_HOME/bin/java" --enable-native-a
              -Dmfsha.root="$(CURDIR)" -cp '$(HOME_DIR)/lib/*'
 
 .PHONY: unit check host debian lint sanitize fuzz docs readme release tools unit-tools
-.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos wrong-reads replay simulate clean setup native FORCE
+.PHONY: help build deb packages containers demo demo-arm64 demo-debian11 test test-all bench apps search chaos wrong-reads soak replay simulate clean setup native FORCE
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^##@/ { print substr($$0, 5) ":" } /^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -97,6 +97,9 @@ chaos: host build ## Inject random faults and check the invariants (MINUTES=5, S
 wrong-reads: host build ## Count the takeovers after which a slowed mount reads wrong data (TAKEOVERS=12, SEED=, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.WrongReads --takeovers $(or $(TAKEOVERS),12) \
 	    $(if $(SEED),--seed $(SEED)) $(WRONG_READS_ARGS)
+
+soak: host build ## Check that many takeovers leave no memory, threads, descriptors or files behind (TAKEOVERS=200, SEED=, root)
+	@$(JAVA_ENV) $(LAB) org.mfsha.lab.experiment.Soak --takeovers $(or $(TAKEOVERS),200) $(if $(SEED),--seed $(SEED))
 
 replay: host build ## Perform random client operations and compare the standby with the leader (MINUTES=5, SEED=, root)
 	@$(JAVA_ENV) $(LAB) org.mfsha.lab.replay.Replay --minutes $(or $(MINUTES),5) $(if $(SEED),--seed $(SEED)) $(REPLAY_ARGS)

@@ -14,8 +14,8 @@ import org.mfsha.lab.load.ErrnoNames;
 import org.mfsha.lab.system.Json;
 
 /**
- * Writes the raw data of {@link Losses} and {@link WrongReads} as JSON Lines. Each record is appended when it is known,
- * so the file of an interrupted run is valid. Not thread-safe.
+ * Writes the raw data of {@link Losses}, {@link WrongReads} and {@link Soak} as JSON Lines. Each record is appended
+ * when it is known, so the file of an interrupted run is valid. Not thread-safe.
  */
 final class TakeoverLog {
     private final Path file;

@@ -1,0 +1,151 @@
+package org.mfsha.lab.experiment;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.mfsha.lab.Host;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.system.Commands;
+import org.mfsha.lab.system.HostProcess;
+
+/**
+ * The resources that one agent holds at one point in time. They are read from outside, with {@code /proc} and the JDK's
+ * {@code jcmd}.
+ *
+ * @param pid the agent's process, which shows whether it was restarted between two measurements
+ */
+record AgentResources(long pid, Map<Kind, Long> amounts) {
+    /** A resource, with the growth that is not yet a leak. One leaked object in each takeover must exceed it. */
+    enum Kind {
+        /** The resident memory also has garbage, and code that is compiled late. */
+        RESIDENT_KIB(4096),
+        /** The objects that survive a full garbage collection. */
+        LIVE_HEAP_KIB(256),
+        /** Includes virtual threads. */
+        THREADS(2),
+        DESCRIPTORS(2),
+        /** The files in {@code DATA_PATH}, except for the archive, which keeps the history of 30 days on purpose. */
+        FILES(2);
+
+        private final long tolerance;
+
+        Kind(long tolerance) {
+            this.tolerance = tolerance;
+        }
+    }
+
+    /** The least number of measurements that {@link #growth} accepts. */
+    static final int MIN_MEASUREMENTS = 4;
+
+    /** Measures the agent of a host. This causes a full garbage collection in it. */
+    static AgentResources of(Lab lab, Host host) throws IOException, InterruptedException {
+        List<HostProcess> agents = lab.processes(host.name(), ProcessSelector.AGENT);
+        if (agents.size() != 1) {
+            throw new IOException(host.name() + " runs " + agents.size() + " agents instead of one");
+        }
+        long pid = agents.getFirst().pid();
+        Map<Kind, Long> amounts = new TreeMap<>();
+        amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(pid));
+        amounts.put(Kind.RESIDENT_KIB, agents.getFirst().residentKib());
+        amounts.put(Kind.THREADS, threads(pid, host.var("threads.txt")));
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
+            amounts.put(Kind.DESCRIPTORS, descriptors.count());
+        }
+        amounts.put(Kind.FILES, (long) filesOutsideArchive(host.var("mfsha")).size());
+        return new AgentResources(pid, amounts);
+    }
+
+    /**
+     * Describes each resource that has grown in a series of measurements of one agent, or its restart. The first
+     * quarter of the series is the warm-up. The second is compared with the last, by their lowest amounts: a leak
+     * raises those, while the agent's role and its passing work do not.
+     *
+     * @param series at least {@link #MIN_MEASUREMENTS}, in order
+     */
+    static List<String> growth(List<AgentResources> series) {
+        if (series.stream().mapToLong(AgentResources::pid).distinct().count() > 1) {
+            return List.of("the agent was restarted, which hides any leak");
+        }
+        List<String> found = new ArrayList<>();
+        for (Kind kind : Kind.values()) {
+            long early = early(series, kind);
+            long late = late(series, kind);
+            if (late - early > kind.tolerance) {
+                found.add(kind + " has grown from " + early + " to " + late);
+            }
+        }
+        return found;
+    }
+
+    /** Returns the lowest amount in the second quarter of a series. */
+    static long early(List<AgentResources> series, Kind kind) {
+        return lowest(series.subList(series.size() / 4, series.size() / 2), kind);
+    }
+
+    /** Returns the lowest amount in the last quarter of a series. */
+    static long late(List<AgentResources> series, Kind kind) {
+        return lowest(series.subList(series.size() - series.size() / 4, series.size()), kind);
+    }
+
+    private static long lowest(List<AgentResources> series, Kind kind) {
+        return series.stream()
+                .mapToLong(each -> each.amounts.getOrDefault(kind, 0L))
+                .min()
+                .orElseThrow();
+    }
+
+    /** The last line of the histogram has the word "Total", the number of objects, and their bytes. */
+    private static long liveHeapKib(long pid) throws IOException, InterruptedException {
+        String histogram = jcmd(pid, "GC.class_histogram").strip();
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1024;
+    }
+
+    /** Each thread of a dump starts with a line such as {@code #23 "name" virtual}. */
+    private static long threads(long pid, Path dump) throws IOException, InterruptedException {
+        jcmd(pid, "Thread.dump_to_file -overwrite " + dump);
+        return Files.readAllLines(dump).stream()
+                .filter(line -> line.startsWith("#"))
+                .count();
+    }
+
+    private static String jcmd(long pid, String command) throws IOException, InterruptedException {
+        Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+        return Commands.run(List.of(jcmd.toString(), "-J-XX:TieredStopAtLevel=1", Long.toString(pid), command));
+    }
+
+    private static List<Path> filesOutsideArchive(Path dataPath) throws IOException {
+        List<Path> files = new ArrayList<>();
+        Files.walkFileTree(dataPath, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                files.add(directory);
+                return directory.endsWith("archive") ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                files.add(file);
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
+                if (failure instanceof NoSuchFileException) { // The agent has just removed it.
+                    return FileVisitResult.CONTINUE;
+                }
+                throw failure;
+            }
+        });
+        return files;
+    }
+}
