@@ -119,6 +119,7 @@ final class StatusTest {
 
                 Problems:
                   - [config-drift] mfsexports.cfg differs between m1 and m2
+                    see /usr/share/doc/mfsha/docs/guide/change-settings.md
                 """);
     }
 
@@ -148,7 +149,7 @@ final class StatusTest {
         List<Problem> problems = List.of(ProblemId.MASTER_HUNG.problem(Problem.CLUSTER, "no reply", ""));
 
         assertThat(StatusText.render(StatusExamples.of("m1", Optional.of("m1"), "", 1, List.of(), problems)))
-                .endsWith("  - CRITICAL [master-hung] no reply\n");
+                .contains("  - CRITICAL [master-hung] no reply\n");
     }
 
     @Test

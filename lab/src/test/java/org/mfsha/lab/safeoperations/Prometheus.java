@@ -42,10 +42,9 @@ final class Prometheus {
         int start = guide.indexOf("scrape_configs:");
         Host host = cluster.lab().host("client1");
         Path directory = Files.createDirectory(host.directory().resolve("prometheus"));
+        Files.copy(ROOT.resolve("packaging/prometheus/alerts.yml"), directory.resolve("alerts.yml"));
         Path configuration = Files.writeString(
-                directory.resolve("prometheus.yml"),
-                guide.substring(start, guide.indexOf("```", start)) + "rule_files: ["
-                        + ROOT.resolve("packaging/prometheus/alerts.yml").toAbsolutePath() + "]\n");
+                directory.resolve("prometheus.yml"), guide.substring(start, guide.indexOf("```", start)));
         Commands.start(
                 host.namespace()
                         .inside(List.of(

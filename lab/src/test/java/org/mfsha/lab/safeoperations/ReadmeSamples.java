@@ -51,20 +51,25 @@ final class ReadmeSamples {
             throw new IOException(arguments[0] + " has no code block directly after " + MARKER + "; restore it");
         }
         LabSpec spec = LabSpec.named("readme" + ProcessHandle.current().pid())
-                .withHosts(2, 1, 3, 2)
+                .withHosts(3, 0, 3, 2)
                 .withFiles(20_000);
         try (Lab lab = Lab.up(spec);
-                Browser browser = Browser.start(lab.host("client1").namespace(), output);
-                Workload workload = Workload.standard(lab, "load", 1, THINK_TIME)) {
-            workload.awaitProgress(System.nanoTime(), OPERATIONS_BEFORE_FAULT, TIMEOUT);
-            Host leader = replaceLeader(lab);
-            openCompletePage(browser);
+                Browser browser = Browser.start(lab.host("client1").namespace(), output)) {
+            Host leader;
+            try (Workload workload = Workload.standard(lab, "load", 1, THINK_TIME)) {
+                workload.awaitProgress(System.nanoTime(), OPERATIONS_BEFORE_FAULT, TIMEOUT);
+                leader = replaceLeader(lab);
+                openCompletePage(browser);
+                for (String scheme : List.of("light", "dark")) {
+                    Path picture = output.resolve("page-" + scheme + ".png");
+                    browser.saveScreenshot(picture, PAGE_WIDTH_PIXELS, false, scheme);
+                }
+            }
+            // The lag of a busy cluster is harmless, but would need an explanation.
+            String status = Await.lastValue(TIMEOUT, () -> status(lab, leader), text -> !text.contains("to replay"));
             Files.writeString(
                     output.resolve("README.md"),
-                    readme.substring(0, block.start(1)) + status(lab, leader) + "\n" + readme.substring(block.end(1)));
-            for (String scheme : List.of("light", "dark")) {
-                browser.saveScreenshot(output.resolve("page-" + scheme + ".png"), PAGE_WIDTH_PIXELS, false, scheme);
-            }
+                    readme.substring(0, block.start(1)) + status + "\n" + readme.substring(block.end(1)));
         }
     }
 
@@ -90,7 +95,7 @@ final class ReadmeSamples {
         }
     }
 
-    private static String status(Lab lab, Host node) throws Exception {
+    private static String status(Lab lab, Host node) throws IOException, InterruptedException {
         String program = lab.spec().agentProgram().toString();
         String config = node.etc("mfsha.cfg").toString();
         return Commands.run(node.namespace().inside(List.of(program, "status", "-c", config)));

@@ -2,6 +2,7 @@ package org.mfsha.lab.safesetup;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * <p>A renderer hides the text in the fence, so the hosts are named in a comment that the reader sees:
- * {@code # On m1:}, {@code # On m1 and m2:} or {@code # On every host:}.
+ * {@code # On m1:}, {@code # On m1 and m2:}, {@code # On every host:}, or one of the {@link #ROLES}.
  *
  * @param line the line number of the opening fence, starting at 1
  * @param chapter the preceding level-2 heading
@@ -33,7 +34,16 @@ record CodeBlock(int line, String chapter, String section, String infoString, Li
 
     private static final String SEPARATE = " separate";
     private static final Pattern UNTESTED = Pattern.compile("(?:sh|console) untested: (.+)");
-    private static final Pattern HOSTS = Pattern.compile("# On (every host|\\w+(?: and \\w+)*):");
+    private static final Pattern HOSTS = Pattern.compile("# On ([\\w ]+):");
+
+    /** The hosts that have a role in the cluster of {@link GuideLabTest}. A reader's hosts have other names. */
+    private static final Map<String, List<String>> ROLES = Map.of(
+            "every host that can run the master", List.of("m1", "m2"),
+            "the other hosts with mfsha", List.of("m2", "w1"),
+            "every client", List.of("w1"),
+            "a client", List.of("w1"),
+            "the monitoring server", List.of("w1"));
+
     private static final Pattern PROMPT = Pattern.compile("\\[root@(\\w+) ~\\]# (.+)");
     private static final Pattern COMMENT = Pattern.compile("\\s*(?:#.*)?");
 
@@ -63,8 +73,12 @@ record CodeBlock(int line, String chapter, String section, String infoString, Li
             return consoleSteps();
         }
         return shellHosts()
-                .map(where -> shellSteps(where.equals("every host") ? allHosts : List.of(where.split(" and ", -1))))
+                .map(where -> shellSteps(where.equals("every host") ? allHosts : hostsNamed(where)))
                 .orElse(List.of());
+    }
+
+    private static List<String> hostsNamed(String where) {
+        return ROLES.getOrDefault(where, List.of(where.split(" and ", -1)));
     }
 
     private boolean hasLanguage(String language) {

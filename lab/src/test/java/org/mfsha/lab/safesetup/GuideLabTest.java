@@ -375,7 +375,7 @@ class GuideLabTest {
             case "host-down" -> shell("m2", "systemctl stop mfsha");
             case "restore" -> {
                 shell("m2", "systemctl start mfsha");
-                runner.substitute("2026-11-25 14:03:05", createAndRemoveDirectory());
+                runner.substitute("2026-11-25 14:02:59", createAndRemoveDirectory());
             }
             case "replace-host" -> run(runner, page(name), "If the host still has its configuration");
             default -> {}

@@ -130,10 +130,13 @@ final class GuideRunner {
     private Optional<String> runOn(GuideDocument document, Step step, String host)
             throws IOException, InterruptedException {
         String command = substituteExamples(step.command());
+        String script = "cd; export TZ=" + ZONE + "; " + command;
+        String[] arguments = step.needsTerminal()
+                ? new String[] {"script", "--quiet", "--return", "--command", script, "/dev/null"}
+                : new String[] {"bash", "-c", script};
         Commands.Result result = Await.lastValue(
                 isReadOnly(step) ? RETRY_TIMEOUT : Duration.ZERO,
-                () -> hosts.machine(host)
-                        .runWithInput(step.input(), "bash", "-c", "cd; export TZ=" + ZONE + "; " + command),
+                () -> hosts.machine(host).runWithInput(step.input(), arguments),
                 attempt -> deviation(step, attempt).isEmpty());
         Optional<String> failure = deviation(step, result);
         System.out.println("[root@" + host + " ~]# " + command + "\n" + result.output());

@@ -19,7 +19,7 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
     private static final Pattern PROMPT = Pattern.compile("(\\S.*:)(?: (\\S+))?");
 
     /** Matches the question that a command asks after it has printed its plan, and the user's input. */
-    private static final Pattern CONFIRMATION = Pattern.compile("(Continue\\? .*:) (\\S+)");
+    private static final Pattern CONFIRMATION = Pattern.compile("(Continue\\? .*:|Type \\S+ to confirm:) (\\S+)");
 
     /**
      * Matches values that differ between runs: times, sizes, MAC addresses, process IDs and fingerprints. Does not
@@ -34,6 +34,11 @@ record Step(int line, List<String> hosts, String command, List<String> expectedO
     /** Returns whether the command runs make. A test cannot run it, because it would replace the build under test. */
     boolean isMakeTarget() {
         return command.startsWith("make ");
+    }
+
+    /** Returns whether the command has the operator type a name, which it accepts only from a terminal. */
+    boolean needsTerminal() {
+        return expectedOutput.stream().anyMatch(line -> line.startsWith("Type "));
     }
 
     /** Returns the input for the command's interactive prompts, one line per prompt. */

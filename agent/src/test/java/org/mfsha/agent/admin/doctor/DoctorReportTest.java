@@ -40,9 +40,11 @@ final class DoctorReportTest {
                 CRITICAL  [config-error] it is broken
                           nothing works
                           -> fix it
+                          see /usr/share/doc/mfsha/docs/guide/change-settings.md
 
                 WARNING   [resources-low] it is slow
                           clients wait
+                          see /usr/share/doc/mfsha/docs/guide/quick-start.md
 
                 Passed:   ports
                 """);
