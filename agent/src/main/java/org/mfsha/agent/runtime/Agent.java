@@ -396,6 +396,7 @@ public final class Agent implements AutoCloseable {
         web.close();
         try {
             core.stop();
+            inSyncWriter.flush();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.mfsha.agent.storage.InSyncFile;
@@ -18,15 +19,22 @@ import org.mfsha.core.protocol.InSyncSet;
 final class InSyncWriter {
     private static final Logger LOG = System.getLogger(InSyncWriter.class.getName());
 
+    /** A disk that hangs must not keep the agent from stopping. */
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
     private final InSyncFile file;
     private final DiskMonitor disk;
     private final Semaphore changed = new Semaphore(0);
     private volatile InSyncSet latest;
 
+    /** The set of the last write that has ended, even if it has failed. Guarded by this. */
+    private InSyncSet attempted;
+
     InSyncWriter(Path dataPath, DiskMonitor disk) {
         this.file = new InSyncFile(dataPath.resolve("in-sync"));
         this.disk = disk;
         this.latest = load();
+        this.attempted = latest;
     }
 
     /**
@@ -63,7 +71,30 @@ final class InSyncWriter {
         while (true) {
             boolean _ = changed.tryAcquire(disk.secondsUntilNextTest(), TimeUnit.SECONDS);
             changed.drainPermits();
-            disk.measure(() -> file.save(latest));
+            InSyncSet next = latest;
+            disk.measure(() -> file.save(next));
+            onAttempted(next);
+        }
+    }
+
+    private synchronized void onAttempted(InSyncSet inSync) {
+        attempted = inSync;
+        notifyAll();
+    }
+
+    /**
+     * Waits for a limited time until the latest set is written. The leader may have relied on it to continue without a
+     * standby, so an agent that stops cleanly must not return with an older one.
+     */
+    synchronized void flush() throws InterruptedException {
+        long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
+        while (!attempted.equals(latest)) {
+            long remaining = deadline - System.nanoTime();
+            if (remaining <= 0) {
+                LOG.log(Level.WARNING, "stopping without the latest in-sync set, because the disk does not respond");
+                return;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, remaining);
         }
     }
 }

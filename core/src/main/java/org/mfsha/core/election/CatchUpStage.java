@@ -15,6 +15,7 @@ import org.mfsha.core.election.CampaignState.TimedPromise;
 import org.mfsha.core.election.LogComparison.Verdict.Fetch;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
@@ -238,14 +239,19 @@ final class CatchUpStage extends Role {
      */
     private boolean isLastLeaderLoading(CampaignState campaign) {
         return state.leadership.isEmpty()
-                && campaign.receivedPromises().stream()
-                        .map(Promise::accepted)
-                        .max(Comparator.comparingLong(Lineage::epoch))
-                        .flatMap(Lineage::last)
-                        .flatMap(record ->
-                                Optional.ofNullable(campaign.promises().get(record.leader())))
+                && lastLeader(campaign)
+                        .flatMap(leader -> Optional.ofNullable(campaign.promises().get(leader)))
                         .filter(TimedPromise::hasNoData)
                         .isPresent();
+    }
+
+    /** Returns the leader of the latest epoch that any voter has accepted. */
+    private static Optional<NodeId> lastLeader(CampaignState campaign) {
+        return campaign.receivedPromises().stream()
+                .map(Promise::accepted)
+                .max(Comparator.comparingLong(Lineage::epoch))
+                .flatMap(Lineage::last)
+                .map(EpochRecord::leader);
     }
 
     // ---------------------------------------------------------------- eligibility
@@ -280,8 +286,29 @@ final class CatchUpStage extends Role {
                 ? verdict
                 : state.coldStart
                         .blocker(silentInSyncNodes(campaign), now)
+                        .or(() -> restartBlocker(campaign))
                         .<LogComparison.Verdict>map(reason -> new LogComparison.Verdict.Ineligible(reason, true))
                         .orElse(verdict);
+    }
+
+    /**
+     * Returns why a node that has not heard from a leader since its agent started must wait for the previous one.
+     *
+     * <p>An asynchronous set still has a standby for a moment after it has stopped, while the leader confirms further
+     * changes. If the quorum stops in that moment, as in a shutdown of all hosts, only the leader's node has those
+     * changes. It has not failed, so nothing justifies their loss. After a power failure, the last changes may be lost
+     * on every node, and the limited wait of {@link ColdStart} applies instead.
+     */
+    private Optional<String> restartBlocker(CampaignState campaign) {
+        InSyncSet inSync = campaign.inSync();
+        boolean hasHeardALeader = state.follower.epoch() != 0;
+        if (inSync.nodes().isEmpty() || inSync.synchronous() || hasHeardALeader || state.coldStart.waitNanos() != 0) {
+            return Optional.empty();
+        }
+        return lastLeader(campaign)
+                .filter(silentInSyncNodes(campaign)::contains)
+                .map(leader -> "the previous leader may have confirmed further changes after this node's agent had"
+                        + " stopped; bring back " + leader);
     }
 
     /**

@@ -118,6 +118,7 @@ final class TakeoverEligibilityTest {
         ThreeNodeCluster cluster =
                 new ThreeNodeCluster().with(B, 1, ONE, hot(1, 9_000_000)).with(W, 1, ONE, ReplicaStatus.EMPTY);
         cluster.receivedRenewal(W, A, new Position(1, 9_000_000), A, B);
+        cluster.receivedRenewal(B, A, new Position(1, 9_000_000), A, B);
         assertThat(cluster.run(ONE_MINUTE).start())
                 .map(ThreeNodeCluster.Start::node)
                 .contains(B);

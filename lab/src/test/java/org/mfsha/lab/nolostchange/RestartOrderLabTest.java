@@ -1,0 +1,71 @@
+package org.mfsha.lab.nolostchange;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.mfsha.lab.Lab;
+import org.mfsha.lab.ProcessSelector;
+import org.mfsha.lab.RequiresLab;
+import org.mfsha.lab.control.AgentStatus;
+import org.mfsha.lab.fixture.Cluster;
+import org.mfsha.lab.system.Await;
+import org.mfsha.lab.system.Commands;
+
+/** Tests a clean stop of all agents, after which the previous leader is the last to start. */
+@Tag("long")
+@RequiresLab
+@Timeout(300)
+class RestartOrderLabTest {
+    /** A stopped standby stays in the in-sync set for the detection timeout. A long one makes that certain here. */
+    private static void prolongDetection(Cluster cluster) throws IOException {
+        for (String node : List.of("m1", "m2", "w1")) {
+            cluster.set(node, "DETECTION_MILLIS", "5000");
+        }
+    }
+
+    @Test
+    void standbyWaitsForTheChangesThatTheLeaderMadeAfterItHadStopped() throws Exception {
+        try (Cluster cluster = Cluster.start(Cluster.spec(), RestartOrderLabTest::prolongDetection)) {
+            Lab lab = cluster.lab();
+            AgentStatus before = cluster.leader();
+            String leader = before.node();
+            String standby = cluster.otherCandidate(leader);
+            Path writer = lab.mount("client1");
+            Path reader = lab.mount("client2");
+            lab.awaitSynchronous(Cluster.TIMEOUT);
+
+            stop(lab, standby);
+            Files.createDirectory(writer.resolve("last"));
+            stop(lab, "w1");
+            stop(lab, leader);
+            assertThat(lab.host("w1").var("mfsha").resolve("in-sync")).content().contains(standby);
+
+            lab.start(standby);
+            lab.start("w1");
+            AgentStatus waiting = cluster.awaitStatus(
+                    standby,
+                    "the end of its first campaign",
+                    status -> status.epoch() > before.epoch() || status.isNotReady(standby, "entries-missing"));
+            lab.start(leader);
+            cluster.restoreSteadyState();
+
+            assertThat(reader.resolve("last")).isDirectory();
+            assertThat(waiting.isNotReady(standby, "entries-missing")).isTrue();
+        }
+    }
+
+    private static void stop(Lab lab, String node) throws Exception {
+        long agent = lab.processes(node, ProcessSelector.AGENT).getFirst().pid();
+        Commands.run("kill", "-TERM", Long.toString(agent));
+        Await.until(
+                "all processes to exit on " + node,
+                Cluster.TIMEOUT,
+                () -> lab.processes(node, ProcessSelector.ALL).isEmpty());
+    }
+}
