@@ -393,6 +393,12 @@ final class ArchitectureTest {
                 // Polls an overloaded chunkserver, which does not announce when it has time again.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.serving.promotion.ChunkOperationResolver")
                 .and()
+                // Polls mfsmaster's sessions and the kernel's sockets, neither of which announces a change.
+                .resideOutsideOfPackage("org.mfsha.agent.admin.mounts")
+                .and()
+                // Polls the agent until the locks from before a reboot are released.
+                .doNotHaveFullyQualifiedName("org.mfsha.agent.cli.StatusCommand")
+                .and()
                 // Delays the restart of a failed task.
                 .doNotHaveFullyQualifiedName("org.mfsha.agent.workers.Workers")
                 .and()

@@ -57,7 +57,7 @@ final class AddressConflictTest {
 
             candidate.virtualIp.acceptsClients = true;
             monitor.check(new CountDownLatch(1));
-            assertThat(monitor.conditions().toString()).contains("ADDRESS_CONFLICT", "without an agent");
+            assertThat(monitor.conditions().toString()).contains("ADDRESS_CONFLICT", "no other agent is reachable");
 
             peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
             assertThat(monitor.conditions()).noneMatch(found -> found.reason() == Reason.ADDRESS_CONFLICT);

@@ -259,6 +259,15 @@ public final class VirtualIpMonitor {
         return isSilentWithoutLeader(node) && virtualIp.links().acceptsClients();
     }
 
+    /** A node that hears no other one cannot distinguish a plain mfsmaster from a healthy leader. */
+    private String describeSilentMaster(String node) {
+        return peers.reachable().isEmpty()
+                ? "an mfsmaster serves at the virtual IP on " + node + ", but no other agent is reachable from here:"
+                        + " check that port " + members.cluster().agentPort() + " is open, and that the agents run"
+                : "an mfsmaster without an agent serves at the virtual IP on " + node + ": if that node has left the"
+                        + " cluster, run `mfsha leave` on all other nodes; otherwise start its agent";
+    }
+
     /**
      * Returns whether the node's agent is unreachable, and no reachable node leads or follows a leader. The other nodes
      * are considered because only this node may have lost contact with a working leader.
@@ -320,13 +329,7 @@ public final class VirtualIpMonitor {
                                                 : ", which is not a node of this cluster: "
                                                         + "remove the address from that host")));
         Reason.ADDRESS_CONFLICT.addTo(
-                found,
-                plainMasterNode
-                        // A node that hears no other one cannot distinguish a plain mfsmaster from a leader.
-                        .filter(node -> !peers.reachable().isEmpty() && isSilentWithoutLeader(node))
-                        .map(node -> "an mfsmaster without an agent serves at the virtual IP on " + node
-                                + ": if that node has left the cluster, run `mfsha leave` on all other nodes;"
-                                + " otherwise start its agent"));
+                found, plainMasterNode.filter(this::isSilentWithoutLeader).map(this::describeSilentMaster));
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);

@@ -38,7 +38,7 @@ final class MetricsTest {
     void countsProblemsForEachId() {
         assertThat(text("m1"))
                 .contains(
-                        "mfsha_problems{id=\"changes-lost\",severity=\"warning\",impact=\"minor\"} 1\n",
+                        "mfsha_problems{id=\"changes-lost\",severity=\"critical\",impact=\"data-at-risk\"} 1\n",
                         "mfsha_problems{id=\"master-hung\",severity=\"critical\",impact=\"outage\"} 0\n");
     }
 
