@@ -91,7 +91,7 @@ static ssize_t limited_writev(int fd, const struct iovec *parts, int count) {
 
 static struct link agent;
 static int listeners[CHUNKSERVER + 1]; /* by role; that of AGENT is unused */
-static int signal_pipe[2]; /* if a test creates it, it replaces the first listener in the main loop */
+static int signal_pipe[2];             /* if a test creates it, it replaces the first listener in the main loop */
 static int standby_sockets[2];
 static uint64_t standby_keys[2][2];
 static FILE *entries;

@@ -13,9 +13,9 @@ import org.mfsha.core.NodeId;
 import org.mfsha.core.election.CampaignState.Stage.CatchUp;
 import org.mfsha.core.election.CampaignState.TimedPromise;
 import org.mfsha.core.election.LogComparison.Verdict.Fetch;
+import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.protocol.Action;
-import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.protocol.InSyncSet;
 import org.mfsha.core.protocol.Message.LastGrant;
 import org.mfsha.core.protocol.Message.Promise;
@@ -240,7 +240,8 @@ final class CatchUpStage extends Role {
     private boolean isLastLeaderLoading(CampaignState campaign) {
         return state.leadership.isEmpty()
                 && lastLeader(campaign)
-                        .flatMap(leader -> Optional.ofNullable(campaign.promises().get(leader)))
+                        .flatMap(leader ->
+                                Optional.ofNullable(campaign.promises().get(leader)))
                         .filter(TimedPromise::hasNoData)
                         .isPresent();
     }

@@ -11,7 +11,6 @@ import static org.mfsha.core.election.ScriptedNode.record;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.mfsha.core.NodeId;
 import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.history.Position;

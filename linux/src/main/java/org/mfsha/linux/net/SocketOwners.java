@@ -1,5 +1,6 @@
 package org.mfsha.linux.net;
 
+import com.google.errorprone.annotations.MustBeClosed;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -83,6 +84,7 @@ public final class SocketOwners {
     }
 
     /** Lists the directories of all processes. The caller must close the result. */
+    @MustBeClosed
     static DirectoryStream<Path> processes() throws IOException {
         return Files.newDirectoryStream(Path.of("/proc"), "[0-9]*");
     }
