@@ -74,7 +74,7 @@ public final class PeerTable {
         if (status.role() == Role.LEADER) {
             recordLeaderClock(status.epoch(), clock.wallAt(bootMillis));
         }
-        if (of(node).filter(LastSeen::isReachable).isEmpty()) {
+        if (!isReachable(node)) {
             reachableSinceNanos.put(node, BootClock.nanos());
         }
         notifyAll();
@@ -138,6 +138,11 @@ public final class PeerTable {
 
     public synchronized Optional<LastSeen> of(NodeId node) {
         return Optional.ofNullable(lastSeen.get(node));
+    }
+
+    /** Returns whether a heartbeat of the node has arrived recently. */
+    public boolean isReachable(NodeId node) {
+        return of(node).filter(LastSeen::isReachable).isPresent();
     }
 
     /** Returns the latest status of each reachable peer. */

@@ -44,7 +44,7 @@ public final class TakeoverHistory {
      * How long lost entries are reported. MooseFS deletes chunks that belong to no file after seven days
      * (UNUSED_DELETE_TIMEOUT, chunks.c, 3.0.117).
      */
-    private static final long LOSS_REPORT_MILLIS = Duration.ofDays(7).toMillis();
+    private static final Duration LOSS_REPORT_TIME = Duration.ofDays(7);
 
     private final RecordFile<TakeoverRecord> file;
     private final LostChangeStore losses;
@@ -219,7 +219,7 @@ public final class TakeoverHistory {
 
     /** Returns whether a takeover of the last seven days could not verify some chunk operations. */
     public synchronized boolean hasRecentUnverifiedChunks() {
-        Instant since = Instant.now().minus(Duration.ofDays(7));
+        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
         return byEpoch.values().stream()
                 .filter(takeover -> takeover.startedAt().isAfter(since))
                 .anyMatch(TakeoverRecord::mayHaveUnverifiedChunks);
@@ -245,8 +245,9 @@ public final class TakeoverHistory {
     /** Returns the losses that the takeovers of the last seven days have or may have caused. Does not block. */
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        Optional<TakeoverRecord> recent = last().filter(takeover ->
-                System.currentTimeMillis() - takeover.startedAt().toEpochMilli() < LOSS_REPORT_MILLIS);
+        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
+        Optional<TakeoverRecord> recent =
+                last().filter(takeover -> takeover.startedAt().isAfter(since));
         recent.flatMap(TakeoverRecord::appends)
                 .flatMap(AppendOutcome::fileWarning)
                 .ifPresent(warning -> problems.add(ProblemId.APPENDS_AT_RISK.problem(
@@ -268,7 +269,7 @@ public final class TakeoverHistory {
 
     /** Returns a problem for each leader whose mfsmaster may have reverted writes in the last seven days. */
     synchronized List<Problem> recentlyReverted() {
-        Instant since = Instant.now().minus(Duration.ofDays(7));
+        Instant since = Instant.now().minus(LOSS_REPORT_TIME);
         return byEpoch.values().stream()
                 .flatMap(takeover -> takeover
                         .reverted()

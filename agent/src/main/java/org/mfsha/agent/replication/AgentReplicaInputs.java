@@ -138,9 +138,7 @@ final class AgentReplicaInputs implements ReplicaInputs {
         List<PeerStatus> others = peers.reachable();
         boolean allVotersReachable = nodes.peers().stream()
                 .filter(peer -> peer.kind().votes())
-                .allMatch(peer -> peers.of(new NodeId(peer.name()))
-                        .filter(PeerTable.LastSeen::isReachable)
-                        .isPresent());
+                .allMatch(peer -> peers.isReachable(new NodeId(peer.name())));
         return allVotersReachable
                 && others.stream().allMatch(PeerStatus::blank)
                 && nodes.candidates().getFirst().equals(nodes.self());

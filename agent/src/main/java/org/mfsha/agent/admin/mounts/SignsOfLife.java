@@ -74,8 +74,7 @@ final class SignsOfLife {
         List<NodeId> others = cluster.peers().stream()
                 .filter(peer -> !target.node().equals(Optional.of(peer)))
                 .map(peer -> new NodeId(peer.name()))
-                .filter(peer ->
-                        peers.of(peer).filter(PeerTable.LastSeen::isReachable).isPresent())
+                .filter(peers::isReachable)
                 .toList();
         long deadline = BootClock.nanos() + PEER_TIMEOUT.toNanos();
         BlockingQueue<Optional<String>> replies = new LinkedBlockingQueue<>();

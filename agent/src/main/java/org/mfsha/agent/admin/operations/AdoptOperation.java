@@ -196,9 +196,7 @@ public final class AdoptOperation implements Operation<Api.Adopt, String> {
         List<String> missing = cluster.peers().stream()
                 .map(Node::name)
                 .filter(cluster::isVoter)
-                .filter(name -> peers.of(new NodeId(name))
-                        .filter(PeerTable.LastSeen::isReachable)
-                        .isEmpty())
+                .filter(name -> !peers.isReachable(new NodeId(name)))
                 .toList();
         if (!missing.isEmpty()) {
             throw new OperationException(

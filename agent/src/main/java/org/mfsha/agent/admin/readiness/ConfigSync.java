@@ -26,7 +26,6 @@ import org.mfsha.agent.admin.readiness.ConfigRequests.Update;
 import org.mfsha.agent.cluster.ClusterState;
 import org.mfsha.agent.cluster.EventQueue;
 import org.mfsha.agent.cluster.HealthTable;
-import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.config.ChunkserverAddresses;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
@@ -193,8 +192,7 @@ public final class ConfigSync {
                 || cluster.view()
                         .get()
                         .leader()
-                        .flatMap(cluster.peers()::of)
-                        .filter(LastSeen::isReachable)
+                        .filter(cluster.peers()::isReachable)
                         .isPresent();
     }
 
@@ -214,12 +212,7 @@ public final class ConfigSync {
         return ConfigRollout.plan(
                 nodes,
                 health.current().keySet(),
-                names(
-                        nodes.peers(),
-                        peer -> cluster.peers()
-                                .of(new NodeId(peer.name()))
-                                .filter(LastSeen::isReachable)
-                                .isPresent()),
+                names(nodes.peers(), peer -> cluster.peers().isReachable(new NodeId(peer.name()))),
                 names(nodes.nodes(), node -> health.voters().counts(node, nodes, voterState)),
                 store.current(),
                 config);

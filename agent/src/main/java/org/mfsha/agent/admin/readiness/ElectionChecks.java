@@ -7,7 +7,6 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.ClockRules;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.config.ClusterConfig;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Key;
@@ -46,7 +45,7 @@ final class ElectionChecks implements ProblemSource {
         ClockRules.degradation(self, peers.clockOffsets(cluster)).ifPresent(found::add);
         if (cluster.self().kind() == NodeKind.CANDIDATE) {
             for (Node peer : cluster.peers()) {
-                if (peer.kind().votes() && !isReachable(peer)) {
+                if (peer.kind().votes() && !peers.isReachable(new NodeId(peer.name()))) {
                     found.add(ProblemId.NODE_UNREACHABLE.problem(
                             peer.name(),
                             self + " receives no messages from " + peer.name() + ", whose vote it may need",
@@ -55,9 +54,5 @@ final class ElectionChecks implements ProblemSource {
             }
         }
         return found;
-    }
-
-    private boolean isReachable(Node peer) {
-        return peers.of(new NodeId(peer.name())).filter(LastSeen::isReachable).isPresent();
     }
 }

@@ -17,7 +17,6 @@ import java.util.function.Supplier;
 import org.mfsha.agent.cluster.HealthTable;
 import org.mfsha.agent.cluster.Members;
 import org.mfsha.agent.cluster.PeerTable;
-import org.mfsha.agent.cluster.PeerTable.LastSeen;
 import org.mfsha.agent.config.Host;
 import org.mfsha.agent.config.VirtualIpConfig;
 import org.mfsha.agent.messages.PeerStatus;
@@ -275,7 +274,7 @@ public final class VirtualIpMonitor {
     private boolean isSilentWithoutLeader(String node) {
         return !holdsLease()
                 && !members.cluster().isExternal()
-                && peers.of(new NodeId(node)).filter(LastSeen::isReachable).isEmpty()
+                && !peers.isReachable(new NodeId(node))
                 && peers.reachable().stream().allMatch(peer -> peer.epoch() == 0);
     }
 
