@@ -118,7 +118,8 @@ final class DocumentsTest {
     @Test
     void pagesThatMessagesNameExist() {
         assertThat(Guide.values())
-                .allSatisfy(page -> assertThat(ROOT.resolve(GUIDE).resolve(page.fileName())).isRegularFile());
+                .allSatisfy(page ->
+                        assertThat(ROOT.resolve(GUIDE).resolve(page.fileName())).isRegularFile());
     }
 
     @Test

@@ -97,7 +97,8 @@ final class GuideTest {
 
         assertThat(documents().stream()
                         .filter(page -> page.startsWith("docs/guide/"))
-                        .filter(page -> GuideDocument.read(page).blocks().stream().anyMatch(CodeBlock::isRunnable))
+                        .filter(page ->
+                                GuideDocument.read(page).blocks().stream().anyMatch(CodeBlock::isRunnable))
                         .filter(page -> !tests.contains('"' + page + '"'))
                         .map(page -> page.replaceAll("docs/guide/|\\.md", ""))
                         .filter(name -> !tests.contains('"' + name + '"')))
@@ -158,19 +159,17 @@ final class GuideTest {
     @Test
     void everyCommandInReferenceHasExampleInGuide() throws Exception {
         List<String> exampleLines = examples();
-        List<String> commands =
-                Files.readAllLines(ROOT.resolve("docs/reference/manual.md")).stream()
-                        .map(HEADING::matcher)
-                        .filter(Matcher::matches)
-                        .map(heading -> heading.group(1))
-                        .toList();
+        List<String> commands = Files.readAllLines(ROOT.resolve("docs/reference/manual.md")).stream()
+                .map(HEADING::matcher)
+                .filter(Matcher::matches)
+                .map(heading -> heading.group(1))
+                .toList();
         assertThat(commands).contains("mfsha status", "mfsha pause", "mfsha resume", "mfsha archive list");
         assertThat(commands).allSatisfy(command -> assertThat(exampleLines).anyMatch(line -> line.contains(command)));
     }
 
     private static List<String> examples() throws IOException {
-        return blocks()
-                .filter(block -> !NON_COMMAND_LANGUAGES.contains(block.infoString()))
+        return blocks().filter(block -> !NON_COMMAND_LANGUAGES.contains(block.infoString()))
                 .flatMap(block -> block.text().stream())
                 .toList();
     }

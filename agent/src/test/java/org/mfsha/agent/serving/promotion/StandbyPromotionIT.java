@@ -236,17 +236,9 @@ final class StandbyPromotionIT {
     void failsAndClosesLeaderLogIfAnotherProgramBindsPortFirst() throws Exception {
         host.run(() -> {
             Standby standby = loadStandby(CREATE);
-            StandbyPromotion.Lease lease = new StandbyPromotion.Lease() {
-                @Override
-                public long expiryNanos() {
-                    return lease(20_000);
-                }
-
-                @Override
-                public void onGuardArmed() {
-                    opened.add(listening(9421));
-                }
-            };
+            StandbyPromotion.Lease lease = leaseWith(() -> {
+                opened.add(listening(9421));
+            });
 
             assertThatThrownBy(() -> Promotions.complete(new StandbyPromotion(
                                     openVirtualIp(), TIMEOUT, LostTail.UNACKNOWLEDGED)
@@ -260,26 +252,18 @@ final class StandbyPromotionIT {
     void keepsEpochIfMasterWroteEntriesWithoutBeingSeenListening() throws Exception {
         host.run(() -> {
             Standby standby = loadStandby(CREATE);
-            StandbyPromotion.Lease lease = new StandbyPromotion.Lease() {
-                @Override
-                public long expiryNanos() {
-                    return lease(20_000);
+            StandbyPromotion.Lease lease = leaseWith(() -> {
+                opened.add(listening(9421));
+                // Simulates an entry that mfsmaster writes between two polls, just before it dies.
+                try {
+                    Files.writeString(
+                            standby.replica().changelog(),
+                            standby.nextVersion() + ": 1|ACCESS(1)\n",
+                            StandardOpenOption.APPEND);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
                 }
-
-                @Override
-                public void onGuardArmed() {
-                    opened.add(listening(9421));
-                    // Simulates an entry that mfsmaster writes between two polls, just before it dies.
-                    try {
-                        Files.writeString(
-                                standby.replica().changelog(),
-                                standby.nextVersion() + ": 1|ACCESS(1)\n",
-                                StandardOpenOption.APPEND);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                }
-            };
+            });
 
             Promotions.complete(new StandbyPromotion(openVirtualIp(), TIMEOUT, LostTail.NONE)
                             .prepare(standby, AFTER, lease, host.store().leaderLog(8), false, new PhaseTimer()))
@@ -422,5 +406,20 @@ final class StandbyPromotionIT {
     private boolean hasVirtualIp() throws IOException {
         return InterfaceAddresses.has(
                 host.virtualIp().interfaceName(), host.virtualIp().address());
+    }
+
+    /** Returns a long lease that runs an action as soon as the guard is armed. */
+    private StandbyPromotion.Lease leaseWith(Runnable onArmed) {
+        return new StandbyPromotion.Lease() {
+            @Override
+            public long expiryNanos() {
+                return lease(20_000);
+            }
+
+            @Override
+            public void onGuardArmed() {
+                onArmed.run();
+            }
+        };
     }
 }
