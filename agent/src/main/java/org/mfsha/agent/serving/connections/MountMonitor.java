@@ -124,12 +124,17 @@ public final class MountMonitor implements LeaderTask {
         problems = List.copyOf(found);
     }
 
-    private void requestLocks(MasterProbe master) throws IOException {
+    /** A failure must not hide what the list of sessions has already shown. The next round asks again. */
+    private void requestLocks(MasterProbe master) {
         long deadline = BootClock.nanos() + LOCK_QUERY_TIME.toNanos();
-        for (long session : absentLocks.unexamined()) {
-            if (BootClock.nanos() - deadline < 0) {
-                absentLocks.onExamined(session, master.lockedFiles(session));
+        try {
+            for (long session : absentLocks.unexamined()) {
+                if (BootClock.nanos() - deadline < 0) {
+                    absentLocks.onExamined(session, master.lockedFiles(session));
+                }
             }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "could not list the locks of an absent mount: {0}", e.getMessage());
         }
     }
 
