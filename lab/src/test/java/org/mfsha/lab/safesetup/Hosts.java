@@ -233,10 +233,11 @@ final class Hosts implements AutoCloseable {
         Files.writeString(machine("m2").file("/var/lib/mfs/metadata.mfs.back"), "MFSM 2.0 of years ago");
     }
 
-    /** Saves the agents' logs in {@code build/guide-logs/PID}, because several test classes can run at a time. */
+    /** Saves the agents' logs in a new directory {@code build/guide-logs/PID-*}, which no later test replaces. */
     void saveLogs() throws IOException, InterruptedException {
         String pid = Long.toString(ProcessHandle.current().pid());
-        Path directory = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs", pid));
+        Path all = Files.createDirectories(Path.of(System.getProperty("mfsha.root"), "build/guide-logs"));
+        Path directory = Files.createTempDirectory(all, pid + "-");
         for (String name : names()) {
             String log = machine(name).attempt("journalctl").output();
             Files.writeString(directory.resolve(name + ".log"), log);
