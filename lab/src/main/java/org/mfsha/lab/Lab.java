@@ -425,6 +425,14 @@ public final class Lab implements AutoCloseable {
         return new AgentClient(host.controlSocket()).poll();
     }
 
+    /** Returns the command line of mfsha for a host's configuration. The caller must run it in the host's namespace. */
+    public List<String> mfshaCommand(Host host, List<String> arguments) {
+        List<String> command = new ArrayList<>(List.of(spec.agentProgram().toString()));
+        command.addAll(arguments);
+        command.addAll(List.of("-c", host.etc("mfsha.cfg").toString()));
+        return command;
+    }
+
     /** Returns a client for the agent on a host. */
     public AgentClient agent(String host) throws LabException {
         return new AgentClient(host(host).controlSocket());

@@ -149,10 +149,7 @@ final class DeadHostTrial {
     }
 
     private void mfsha(Host host, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(lab.spec().agentProgram().toString()));
-        command.addAll(List.of(arguments));
-        command.addAll(List.of("-c", host.etc("mfsha.cfg").toString()));
-        Commands.run(host.namespace().inside(command));
+        Commands.run(host.namespace().inside(lab.mfshaCommand(host, List.of(arguments))));
     }
 
     private static long millisSince(long nanos) {

@@ -81,15 +81,8 @@ final class Sizes {
         long requestedAtMillis = System.currentTimeMillis();
         Host host = lab.host(standby);
         Path outputFile = host.logDirectory().resolve("verification.log");
-        long pid = Commands.start(
-                host.namespace()
-                        .inside(List.of(
-                                lab.spec().agentProgram().toString(),
-                                "verify",
-                                standby,
-                                "-c",
-                                host.etc("mfsha.cfg").toString())),
-                outputFile);
+        long pid =
+                Commands.start(host.namespace().inside(lab.mfshaCommand(host, List.of("verify", standby))), outputFile);
         Await.until("the verification", TIMEOUT, () -> HostProcess.read(pid).isEmpty());
         measured.put("duration of a verification, s", secondsSince(startNanos));
         measured.put(

@@ -52,7 +52,7 @@ enum OperatorCommand {
         Files.deleteIfExists(exitStatus(topology));
         List<String> command = new ArrayList<>(List.of(
                 "sh", "-c", "\"$@\"; echo $? >\"$0\"", exitStatus(topology).toString()));
-        command.addAll(mfsha(topology, host, arguments(topology)));
+        command.addAll(topology.lab().mfshaCommand(host, arguments(topology)));
         long agent = topology.lab()
                 .processes(host.name(), ProcessSelector.AGENT)
                 .getFirst()
@@ -101,7 +101,7 @@ enum OperatorCommand {
             case APPLY, MEMBER_PREFER -> succeeded ? List.of() : arguments(topology);
         };
         if (!completion.isEmpty()) {
-            repeatUntilAccepted(host.namespace().inside(mfsha(topology, host, completion)));
+            repeatUntilAccepted(host.namespace().inside(topology.lab().mfshaCommand(host, completion)));
         }
     }
 
@@ -135,14 +135,6 @@ enum OperatorCommand {
             throw new TimeoutException(
                     timeout.getMessage() + ": " + results.getLast().output());
         }
-    }
-
-    private static List<String> mfsha(Topology topology, Host host, List<String> arguments) {
-        List<String> command =
-                new ArrayList<>(List.of(topology.lab().spec().agentProgram().toString()));
-        command.addAll(arguments);
-        command.addAll(List.of("-c", host.etc("mfsha.cfg").toString()));
-        return command;
     }
 
     private static Path exitStatus(Topology topology) {

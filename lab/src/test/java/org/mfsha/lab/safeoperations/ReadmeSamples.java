@@ -96,8 +96,6 @@ final class ReadmeSamples {
     }
 
     private static String status(Lab lab, Host node) throws IOException, InterruptedException {
-        String program = lab.spec().agentProgram().toString();
-        String config = node.etc("mfsha.cfg").toString();
-        return Commands.run(node.namespace().inside(List.of(program, "status", "-c", config)));
+        return Commands.run(node.namespace().inside(lab.mfshaCommand(node, List.of("status"))));
     }
 }
