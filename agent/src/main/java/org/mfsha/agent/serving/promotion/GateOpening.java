@@ -54,8 +54,8 @@ public final class GateOpening {
             implements Outcome {}
 
     /**
-     * States that mfsmaster has exited or hangs, and has neither been seen listening nor written an entry. The caller
-     * must kill it, and undo the epoch.
+     * States that mfsmaster has exited, or was killed because it hung, and has neither been seen listening nor written
+     * an entry. The caller must undo the epoch.
      */
     public record NeverServed(IOException cause) implements Outcome {}
 
@@ -87,8 +87,12 @@ public final class GateOpening {
         try {
             standby.openGate();
             Optional<IOException> failure = awaitListening();
-            if (failure.isPresent() && !mayHaveServed(failure.get())) {
-                return new NeverServed(failure.get());
+            if (failure.isPresent()) {
+                // An mfsmaster that only appears to hang could serve a client after its changelog has been read.
+                standby.master().close();
+                if (!mayHaveServed(failure.get())) {
+                    return new NeverServed(failure.get());
+                }
             }
             clearMarker();
             listening = true;

@@ -38,6 +38,7 @@ import org.mfsha.core.history.EpochRecord;
 import org.mfsha.core.history.Lineage;
 import org.mfsha.core.replica.SynchronousStandbys.Mode;
 import org.mfsha.linux.BootClock;
+import org.mfsha.linux.PinnedProcess;
 import org.mfsha.linux.net.InterfaceAddresses;
 import org.mfsha.linux.net.Listeners;
 import org.mfsha.moosefs.config.MasterPorts;
@@ -270,6 +271,28 @@ final class StandbyPromotionIT {
                     .close();
 
             assertThat(standby.lineage()).isEqualTo(AFTER);
+        });
+    }
+
+    @Test
+    void killsHungMasterBeforeItConcludesThatNoClientWasServed() throws Exception {
+        host.run(() -> {
+            Standby standby = loadStandby(CREATE);
+            GateOpening gate = new StandbyPromotion(openVirtualIp(), Duration.ofMillis(300), LostTail.NONE)
+                    .prepare(
+                            standby,
+                            AFTER,
+                            new FixedLease(lease(60_000)),
+                            host.store().leaderLog(8),
+                            false,
+                            new PhaseTimer());
+            ProcessHandle master = ProcessHandle.of(standby.pid()).orElseThrow();
+            try (PinnedProcess pinned = PinnedProcess.of(master.pid()).orElseThrow()) {
+                pinned.stop();
+            }
+
+            assertThat(gate.open()).isInstanceOf(GateOpening.NeverServed.class);
+            assertThat(master.isAlive()).isFalse();
         });
     }
 
