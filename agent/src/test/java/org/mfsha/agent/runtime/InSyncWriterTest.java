@@ -1,0 +1,43 @@
+package org.mfsha.agent.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.mfsha.agent.cluster.Views;
+import org.mfsha.agent.storage.InSyncFile;
+import org.mfsha.agent.transport.Await;
+import org.mfsha.core.history.Position;
+import org.mfsha.core.protocol.InSyncSet;
+
+final class InSyncWriterTest {
+    @Test
+    void flushReturnsWhenASlowDiskHasTheLatestSet(@TempDir Path directory) throws Exception {
+        var inSync = new InSyncSet(1, 1, new Position(1, 1), List.of(Views.SELF));
+        var disk = new DiskMonitor(directory, Duration.ofMillis(50));
+        var writer = new InSyncWriter(directory, disk);
+        Process holder = FileLease.hold(Files.createFile(directory.resolve("in-sync.spare")));
+        try (var executor = Executors.newSingleThreadExecutor()) {
+            assertThat(holder.inputReader().readLine()).isEqualTo("held");
+            writer.start();
+            writer.observe(Views.following("a", inSync));
+
+            Future<InSyncSet> storedAfterFlush = executor.submit(() -> {
+                writer.flush();
+                return new InSyncFile(directory.resolve("in-sync")).load();
+            });
+            Await.until("the write is blocked", () -> disk.problem().isPresent());
+            holder.destroy();
+
+            assertThat(storedAfterFlush.get()).isEqualTo(inSync);
+        } finally {
+            holder.destroy();
+        }
+    }
+}
