@@ -17,14 +17,14 @@ import java.util.stream.Stream;
  * @param master the name or address of the master
  * @param options the options of the line, after those of {@code mfsmount.cfg}
  */
-record MountEntry(int line, String directory, String type, String master, List<String> options) {
+public record MountEntry(int line, String directory, String type, String master, List<String> options) {
     private static final Set<String> TYPES = Set.of("moosefs", "fuse.mfsmount", "fuse.mfs", "fuse.mfsmeta");
     private static final Pattern FUSE_SOURCE = Pattern.compile("(.*/)?mfsmount(#.*)?|mfs(meta)?#.*");
     private static final Pattern SOURCE_WITH_HOST = Pattern.compile("(?:[^#:]*#)?([A-Za-z0-9.-]+):.*");
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-7]{3})");
     private static final String MASTER_OPTION = "mfsmaster=";
 
-    MountEntry {
+    public MountEntry {
         options = List.copyOf(options);
     }
 
@@ -48,6 +48,20 @@ record MountEntry(int line, String directory, String type, String master, List<S
             }
         }
         return List.copyOf(entries);
+    }
+
+    /**
+     * Returns the name or address of the master of a mounted file system. Empty if it is not MooseFS, or has only the
+     * trash ({@code mfsmeta}). The form of the source depends on the version of FUSE (mfsmount.c, make_fsname; 3.0.117
+     * and 4.59.2).
+     *
+     * @param source as the kernel lists it, with its escapes
+     */
+    public static Optional<String> masterOf(String source, String type) {
+        String name = unescape(source);
+        return isMooseFs(name, type) && !name.startsWith("mfsmeta#") && !type.equals("fuse.mfsmeta")
+                ? Optional.of(master(name, List.of()))
+                : Optional.empty();
     }
 
     private static boolean isMooseFs(String source, String type) {

@@ -9,15 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.mfsha.agent.admin.doctor.MountEntry;
 
 /** Determines which master serves a directory. A test on any other file system would succeed, and prove nothing. */
 public final class MountSource {
-    /**
-     * Matches the device and the master in a line of mountinfo (proc(5)). The form of the source depends on the
-     * version of FUSE (mfsmount.c, make_fsname; 3.0.117 and 4.59.2).
-     */
-    private static final Pattern MOOSEFS =
-            Pattern.compile("\\d+ \\d+ (\\d+:\\d+) .* - (?:fuse\\.mfs |fuse\\S* mfs(?:#|\\\\043))([^: ]+):.*");
+    /** Matches a line of mountinfo (proc(5)). */
+    private static final Pattern MOUNT =
+            Pattern.compile("\\d+ \\d+ (?<device>\\d+:\\d+) .* - (?<type>\\S+) (?<source>\\S+) .*");
 
     private MountSource() {}
 
@@ -44,10 +42,10 @@ public final class MountSource {
     static Optional<String> master(List<String> mountInfo, long device) {
         String numbers = ((device >> 8) & 0xfff) + ":" + ((device & 0xff) | ((device >> 12) & 0xfff00));
         return mountInfo.stream()
-                .map(MOOSEFS::matcher)
+                .map(MOUNT::matcher)
                 .filter(Matcher::matches)
-                .filter(mount -> mount.group(1).equals(numbers))
-                .map(mount -> mount.group(2))
+                .filter(mount -> mount.group("device").equals(numbers))
+                .flatMap(mount -> MountEntry.masterOf(mount.group("source"), mount.group("type")).stream())
                 .findFirst();
     }
 }
