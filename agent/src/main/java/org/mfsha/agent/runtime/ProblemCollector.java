@@ -242,7 +242,8 @@ final class ProblemCollector {
         if (firstStart && !missing.isEmpty()) {
             return new NoLeader(
                     NoLeaderId.FIRST_ELECTION,
-                    "the first election requires all nodes; unreachable: " + String.join(", ", missing));
+                    "no reachable node has the metadata of an earlier leader, and the first election requires all"
+                            + " nodes; unreachable: " + String.join(", ", missing));
         }
         Optional<String> hidden = hiddenLeader(cluster, nodes);
         if (nodes.stream().noneMatch(ProblemCollector::mayWin)) {

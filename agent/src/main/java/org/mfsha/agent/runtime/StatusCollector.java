@@ -368,7 +368,7 @@ final class StatusCollector {
                 hasReplica && !hot && !isLeader && !reason.isEmpty() ? Optional.of(reason) : Optional.empty(),
                 status.epoch(),
                 hasReplica && status.metadataId() != 0 ? Optional.of(status.position()) : Optional.empty(),
-                hasReplica && status.metadataId() != 0
+                reachable && hasReplica && status.metadataId() != 0
                         ? leaderPosition.map(at ->
                                 Math.max(0, at.version() - status.position().version()) + status.unreplayed())
                         : Optional.empty(),

@@ -18,7 +18,7 @@ import org.mfsha.moosefs.wire.MooseVersion;
  *     witness, and a remote standby on which a new cluster could be forced
  * @param epoch the latest epoch known to the node
  * @param position the node's log position
- * @param lagEntries the number of changelog entries by which the node is behind the leader
+ * @param lagEntries the number of changelog entries by which the node is behind the leader; empty if it is unreachable
  * @param lastSeenMillis the time since the last message from the node; empty for the reporting node and for a node
  *     that was never seen
  * @param moosefsVersion the version of the node's mfsmaster, such as {@code 4.57.5}

@@ -94,17 +94,16 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         return status.recovery()
                 .filter(recovery -> recovery.phase() == RecoveryStatus.Phase.REGISTRATION)
                 .map(_ -> "the chunkservers have not reported all their copies yet")
-                .or(() -> status.fileSystem().flatMap(RiskRule::chunkRisk));
+                .or(this::chunkRisk);
     }
 
     /** The leader's counts reach the other nodes up to two seconds before its problem {@code chunks-endangered}. */
-    private static Optional<String> chunkRisk(FileSystemStatus fileSystem) {
-        if (fileSystem.chunks().isEmpty()) {
+    private Optional<String> chunkRisk() {
+        Optional<ChunkCounts> counts = status.fileSystem().flatMap(FileSystemStatus::chunks);
+        if (counts.isEmpty()) {
             return Optional.of("the state of the chunks is unknown");
         }
-        return fileSystem
-                .chunks()
-                .filter(chunks -> chunks.endangered() > 0)
+        return counts.filter(chunks -> chunks.endangered() > 0)
                 .map(chunks -> ChunkCounts.phrase(chunks.endangered(), "is", "are") + " endangered");
     }
 

@@ -36,7 +36,9 @@ public final class RiskExamples {
         var sync =
                 new SynchronousStatus(synchronous, Instant.EPOCH, Optional.empty(), Optional.empty(), Optional.empty());
         Status status = StatusExamples.of(self, leader, "", 2, nodes, List.of(problems));
-        return with(status, "synchronous", RecordJson.toMap(sync));
+        var fileSystem =
+                new FileSystemStatus(Optional.empty(), Optional.empty(), Optional.of(new ChunkCounts(5_000, 0, 0, 0)));
+        return StatusExamples.describing(with(status, "synchronous", RecordJson.toMap(sync)), fileSystem);
     }
 
     /** Returns the rule for a {@link #status} of m1, with internal election and {@code SYNCHRONOUS = on}. */

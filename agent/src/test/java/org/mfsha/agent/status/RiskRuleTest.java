@@ -6,6 +6,7 @@ import static org.mfsha.agent.status.RiskExamples.status;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -270,6 +271,17 @@ final class RiskRuleTest {
         assertThat(new RiskRule(status, false, false).withRedundancy().redundancy())
                 .map(Redundancy::canLoseHost)
                 .contains(expected);
+    }
+
+    @Test
+    void clusterIsNotRedundantUntilTheLeaderHasCountedItsChunks() {
+        Map<String, Object> members = RecordJson.toMap(status("m1", HEALTHY));
+        members.remove("fileSystem");
+
+        assertThat(new RiskRule(RecordJson.read(Status.class, members), false, false)
+                        .withRedundancy()
+                        .redundancy())
+                .contains(new Redundancy(false, "the state of the chunks is unknown"));
     }
 
     @Test

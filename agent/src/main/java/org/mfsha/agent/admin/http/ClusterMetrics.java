@@ -125,7 +125,7 @@ final class ClusterMetrics {
                     "mfsha_peer_replication_lag_entries",
                     "Number of changelog entries by which the peer is behind the "
                             + "leader, based on a report that is up to 0.5 s old.",
-                    ofPeers(peer -> peer.reachable() ? peer.lagEntries().map(Long::doubleValue) : Optional.empty())),
+                    ofPeers(peer -> peer.lagEntries().map(Long::doubleValue))),
             gauges(
                     "mfsha_peer_clock_offset_seconds",
                     "Offset of the peer's wall clock from this node's. Positive if the peer's clock is ahead.",
