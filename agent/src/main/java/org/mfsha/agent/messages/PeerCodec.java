@@ -11,12 +11,17 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.stream.Collectors;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 import org.mfsha.agent.status.RecordMapping;
 import org.mfsha.agent.transport.DatagramTransport;
 import org.mfsha.core.MemberSet;
+import org.mfsha.core.NodeId;
+import org.mfsha.core.history.EpochRecord;
+import org.mfsha.core.history.Lineage;
 import org.mfsha.moosefs.files.ChangelogEntry;
 import tools.jackson.core.JacksonException;
 import tools.jackson.dataformat.cbor.CBORMapper;
@@ -36,6 +41,9 @@ public final class PeerCodec {
 
     /** The space for a compressed membership that remains in a datagram beside the rest of the longest promise. */
     private static final int MAX_MEMBERSHIP_BYTES = 256;
+
+    /** The space that the membership shares with the names of the leaders that are no longer members. */
+    private static final int MAX_NAMES_BYTES = MAX_MEMBERSHIP_BYTES + 56;
 
     private static final int HEADER_BYTES = 2;
     private static final int PLAIN = 0;
@@ -145,7 +153,27 @@ public final class PeerCodec {
 
     /** Returns whether a membership is short enough for the election messages that contain it. */
     public static boolean fitsIntoDatagram(MemberSet members) {
-        return compress(encode(MemberSet.class, members)).length <= MAX_MEMBERSHIP_BYTES;
+        return compressedLength(members) <= MAX_MEMBERSHIP_BYTES;
+    }
+
+    /**
+     * Returns whether a membership also fits beside the names of the removed nodes that a lineage lists as leaders.
+     * Only a new member can add a name to the lineage, so the result stays valid until the next one is added.
+     */
+    public static boolean fitsIntoDatagram(MemberSet members, Lineage lineage) {
+        String formerLeaders = lineage.records().stream()
+                .map(EpochRecord::leader)
+                .distinct()
+                .filter(leader ->
+                        members.members().stream().map(MemberSet.Member::id).noneMatch(leader::equals))
+                .map(NodeId::name)
+                .collect(Collectors.joining(" "));
+        return compressedLength(members) + compress(formerLeaders.getBytes(StandardCharsets.UTF_8)).length
+                <= MAX_NAMES_BYTES;
+    }
+
+    private static int compressedLength(MemberSet members) {
+        return compress(encode(MemberSet.class, members)).length;
     }
 
     /** Builds the code for a type of message in advance. Its first use would otherwise take many milliseconds. */

@@ -59,10 +59,35 @@ final class DatagramSizeTest {
         }
     }
 
+    /** A site can replace its hosts at each upgrade, and give each a new name. */
+    @ParameterizedTest
+    @CsvSource({"4, 25", "8, 15", "17, 9", "32, 4"})
+    void promiseAfterAsManyReplacedLeadersAsArePermitted(int nameLength, int leastReplaced) throws IOException {
+        for (int round = 0; round < 20; round++) {
+            var members =
+                    new MemberSet(largestMembership(nameLength, 1).members().subList(0, 3));
+            List<NodeId> removed = new ArrayList<>();
+            Lineage lineage = Lineage.EMPTY;
+            while (removed.size() < 48 && PeerCodec.fitsIntoDatagram(members, lineage)) {
+                assertElectionFits(members, removed);
+                removed.add(node(nameLength));
+                lineage = lineage.followedBy(
+                        new EpochRecord(removed.size(), removed.getLast(), 1, EpochRecord.Reason.SWITCHOVER));
+            }
+            assertThat(removed).hasSizeGreaterThan(leastReplaced);
+        }
+    }
+
     private void assertElectionFits(int nameLength, int addresses, int leastMembers) throws IOException {
         MemberSet members = largestMembership(nameLength, addresses);
+        assertThat(members.members()).hasSizeGreaterThanOrEqualTo(leastMembers);
+        assertElectionFits(members, List.of(node(LONGEST_NAME), node(LONGEST_NAME)));
+    }
+
+    private void assertElectionFits(MemberSet members, List<NodeId> formerLeaders) throws IOException {
         List<NodeId> nodes = members.members().stream().map(Member::id).toList();
-        Lineage lineage = longestLineage(nodes);
+        Lineage lineage = longestLineage(
+                Stream.concat(nodes.stream().limit(5), formerLeaders.stream()).toList());
         long epoch = lineage.epoch();
         var end = new Position(epoch, lineage.records().getLast().firstVersion() + random.nextInt(Integer.MAX_VALUE));
         var status = new ReplicaStatus(end, random.nextLong(), true);
@@ -76,7 +101,6 @@ final class DatagramSizeTest {
                 new InSyncSet(epoch, random.nextInt(Integer.MAX_VALUE), end, nodes),
                 members);
 
-        assertThat(nodes).hasSizeGreaterThanOrEqualTo(leastMembers);
         assertFits(election(promise));
         assertFits(election(new Message.Accept(epoch, random.nextLong(), lineage, status, members)));
     }
@@ -91,11 +115,8 @@ final class DatagramSizeTest {
         return new MemberSet(members);
     }
 
-    /** Two of the leaders are no longer members. */
-    private Lineage longestLineage(List<NodeId> members) {
-        List<NodeId> leaders = Stream.concat(
-                        members.stream().limit(5), Stream.of(node(LONGEST_NAME), node(LONGEST_NAME)))
-                .toList();
+    /** The latest records name each leader once. */
+    private Lineage longestLineage(List<NodeId> leaders) {
         List<EpochRecord.Reason> reasons = List.of(EpochRecord.Reason.values());
         Lineage lineage = Lineage.EMPTY;
         long epoch = 1_000_000;
@@ -105,7 +126,7 @@ final class DatagramSizeTest {
             version += random.nextLong(1L << 40);
             lineage = lineage.followedBy(new EpochRecord(
                     epoch,
-                    leaders.get(random.nextInt(leaders.size())),
+                    leaders.get(i >= 70 - leaders.size() ? 69 - i : random.nextInt(leaders.size())),
                     version,
                     reasons.get(random.nextInt(reasons.size()))));
         }

@@ -166,6 +166,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         List<Node> after = nodes().stream()
                 .map(other -> other.name().equals(node.name()) ? node : other)
                 .toList();
+        requireSpaceInDatagrams(toMemberSet(after));
         return changeMembership(after, node.name(), "at " + node.addresses(), dryRun, progress)
                 + (dryRun ? "" : ". Restart its agent with `mfsha step-down && systemctl restart mfsha`");
     }
@@ -194,6 +195,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         List<Node> after = Stream.concat(nodes().stream(), Stream.of(node))
                 .sorted(Comparator.comparing(Node::kind))
                 .toList();
+        requireSpaceInDatagrams(toMemberSet(after));
         String next = node.kind().hasReplica() && !dryRun
                 ? "; it is now copying the metadata, and `mfsha status` shows when it is ready"
                 : "";
@@ -268,14 +270,21 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 + (dryRun ? "" : ". If it will not be added again, run `mfsha leave` on its host");
     }
 
+    private void requireSpaceInDatagrams(MemberSet enlarged) throws OperationException {
+        if (!PeerCodec.fitsIntoDatagram(enlarged)) {
+            throw new OperationException("the node names and addresses exceed the size limit of messages "
+                    + "between agents: use a shorter name or fewer addresses");
+        }
+        if (!PeerCodec.fitsIntoDatagram(enlarged, core.view().lineage())) {
+            throw new OperationException("the names of the nodes and of the removed former leaders exceed the size"
+                    + " limit of messages between agents: use the name of a former leader in `mfsha history` again");
+        }
+    }
+
     private String changeMembership(
             List<Node> nodes, String name, String change, boolean dryRun, Consumer<String> progress)
             throws OperationException {
         MemberSet memberSet = toMemberSet(nodes);
-        if (!PeerCodec.fitsIntoDatagram(memberSet)) {
-            throw new OperationException("the node names and addresses exceed the size limit of messages "
-                    + "between agents: use a shorter name or fewer addresses");
-        }
         int voters = voters(nodes).size();
         int toleratedFailures = voters - (voters / 2 + 1);
         if (!dryRun) {
