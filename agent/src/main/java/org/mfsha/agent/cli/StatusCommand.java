@@ -1,13 +1,11 @@
 package org.mfsha.agent.cli;
 
 import java.io.PrintWriter;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
-import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.ConfigException;
 import org.mfsha.agent.config.ConfigReader;
 import org.mfsha.agent.control.Api;
@@ -83,30 +81,45 @@ final class StatusCommand extends AgentCommand {
         return wait || status.leader().isPresent() ? ExitStatus.OK : ExitStatus.NO_LEADER;
     }
 
-    /** The agent knows no leader before the adoption, or after this node has been removed. */
+    /**
+     * The agent knows no leader before the adoption, or after this node has been removed. It does not even start while
+     * its network interface is missing, or with an error in its configuration, which must not keep services down.
+     */
     private boolean hasMaster() throws ConfigException {
-        Config config = new ConfigReader().read(agent.configFile());
-        int port = config.master().ports().clients();
+        return knowsLeader()
+                || new ConfigReader()
+                        .readClientEndpoints(agent.configFile()).stream().anyMatch(MasterProbe::acceptsConnections);
+    }
+
+    private boolean knowsLeader() {
         try {
-            return status().leader().isPresent()
-                    || config.virtualIpAddresses().stream()
-                            .anyMatch(address -> MasterProbe.acceptsConnections(new InetSocketAddress(address, port)));
+            return status().leader().isPresent();
         } catch (CommandException _) {
             return false; // The agent may be starting.
         }
     }
 
     /** Services start after this, and would fail on their own old locks. The wait has a limit, so that others start. */
-    private void awaitFormerMounts() throws CommandException, InterruptedException {
+    private void awaitFormerMounts() throws InterruptedException {
         long deadline = System.nanoTime() + RELEASE_TIMEOUT.toNanos();
-        while (!agent.request(Api.FORMER_MOUNTS, Api.EMPTY, TIMEOUT).mounts().isEmpty()) {
+        while (mayHaveFormerMounts()) {
             if (System.nanoTime() - deadline >= 0) {
                 spec.commandLine()
                         .getErr()
-                        .println("the locks that this host held before its reboot have not been released yet");
+                        .println("the locks that this host held before its reboot may not have been released");
                 return;
             }
             Thread.sleep(RELEASE_POLL_INTERVAL);
+        }
+    }
+
+    private boolean mayHaveFormerMounts() {
+        try {
+            return !agent.request(Api.FORMER_MOUNTS, Api.EMPTY, TIMEOUT)
+                    .mounts()
+                    .isEmpty();
+        } catch (CommandException _) {
+            return true; // The agent may be starting. If it is not, the request for the status reports that.
         }
     }
 

@@ -2,6 +2,7 @@ package org.mfsha.agent.config;
 
 import java.io.IOException;
 import java.net.Inet4Address;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -184,6 +185,16 @@ public final class ConfigReader {
     public List<Inet4Address> readVirtualIps(Path file) throws ConfigException {
         return Stream.of(readPart(file, Key.VIRTUAL_IP).value(Key.VIRTUAL_IP).split(",", -1))
                 .flatMap(entry -> ValueType.parseIpv4(entry.strip().replaceFirst("/.*", "")).stream())
+                .toList();
+    }
+
+    /** Returns the endpoints at which mounts reach the master. Needs neither a network nor a valid rest of the file. */
+    public List<InetSocketAddress> readClientEndpoints(Path file) throws ConfigException {
+        List<ConfigProblem> ignored = new ArrayList<>();
+        int port = masterPorts(new Settings(file, ConfigParser.parse(file, readText(file), ignored), ignored))
+                .clients();
+        return readVirtualIps(file).stream()
+                .map(address -> new InetSocketAddress(address, port))
                 .toList();
     }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ import org.mfsha.agent.status.StatusExamples;
 import org.mfsha.agent.status.TestJson;
 import org.mfsha.agent.status.Verification;
 import org.mfsha.agent.status.VerificationRun;
+import org.mfsha.agent.transport.Await;
 
 final class CliTest {
     @TempDir
@@ -161,6 +163,29 @@ final class CliTest {
             assertThat(run("status", "-c", config.toString())).isZero();
         }
         assertThat(out.toString()).startsWith("Leader:     m1, epoch 2");
+    }
+
+    /** After a power failure, a host can be up before its bond or bridge. */
+    @Test
+    void statusWaitsForAnAgentThatCannotStartYet() throws Exception {
+        Files.writeString(config, """
+                NODE_NAME = m1
+                CANDIDATES = m1@127.0.0.1, m2@127.0.0.3
+                WITNESSES = w1@127.0.0.4
+                VIRTUAL_IP = 127.0.0.100/8
+                INTERFACE = bond99
+                CONTROL_SOCKET = %s
+                """.formatted(directory.resolve("control.sock")));
+        CompletableFuture<Integer> exit =
+                CompletableFuture.supplyAsync(() -> run("status", "--wait", "-c", config.toString()));
+        Await.until("a message", () -> !err.toString().isEmpty());
+        assertThat(err.toString()).isEqualToIgnoringNewLines("waiting for a leader");
+
+        try (ControlServer _ = serve(new OperationTable()
+                .add(Api.STATUS, (_, _) -> status(Optional.of("m2")))
+                .add(Api.FORMER_MOUNTS, (_, _) -> new Api.Mounts(List.of())))) {
+            assertThat(exit.get()).isZero();
+        }
     }
 
     @Test
