@@ -7,7 +7,9 @@ import static org.mfsha.lab.LockingService.SQLITE;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mfsha.lab.Lab;
@@ -107,34 +109,38 @@ class RebootedHostLabTest extends LockedFilesTests {
         name = "images/100";
         Files.createDirectories(mounted("client1"));
         startServices(leader, QEMU);
-        assertThat(runHook("100")).returns(0, Commands.Result::exit);
+        assertThat(runHook("100", Set.of())).returns(0, Commands.Result::exit);
         assertLocked(QEMU);
         cluster.lab().powerOff(leader);
         cluster.awaitLeaderAbove(epoch);
-        assertThat(runHook("10")).returns(0, Commands.Result::exit);
+        assertThat(runHook("10", Set.of(leader))).returns(0, Commands.Result::exit);
+        assertLocked(QEMU);
+        // To mfsha, a host that has lost only its storage network looks the same.
+        assertThat(runHook("100", Set.of())).returns(1, Commands.Result::exit);
         assertLocked(QEMU);
 
-        assertThat(runHook("100")).returns(0, Commands.Result::exit);
+        assertThat(runHook("100", Set.of(leader))).returns(0, Commands.Result::exit);
 
         startServices(standby, QEMU);
     }
 
-    private Commands.Result runHook(String machine) throws Exception {
+    /** Writes the list of members as Proxmox does (pve-cluster, status.c), and shortens the script's wait. */
+    private Commands.Result runHook(String machine, Set<String> offline) throws Exception {
         String guide = Files.readString(Path.of(System.getProperty("mfsha.root"), "docs/guide/proxmox.md"));
         String script = guide.replaceFirst("(?s).*```\n(#!/bin/sh\n[^`]*pre-start[^`]*)```.*", "$1");
-        Path nodes = Files.createTempDirectory(directory, "nodes");
+        Path pve = Files.createTempDirectory(directory, "pve");
+        List<String> members = new ArrayList<>();
         for (String node : cluster.candidates()) {
-            Files.createDirectory(nodes.resolve(node));
+            Files.createDirectories(pve.resolve("nodes").resolve(node));
+            members.add("  \"%s\": { \"id\": %d, \"online\": %d},"
+                    .formatted(node, members.size() + 1, offline.contains(node) ? 0 : 1));
         }
+        Files.write(pve.resolve(".members"), members);
         String mfsha = "mfsha() { " + cluster.lab().spec().agentProgram() + " \"$@\" -c "
                 + cluster.lab().host(standby).etc("mfsha.cfg") + "; }\n";
-        return cluster.on(
-                standby,
-                "sh",
-                "-c",
-                mfsha + script.replace("/etc/pve/nodes", nodes.toString()),
-                "hook",
-                machine,
-                "pre-start");
+        Path hook = Files.writeString(
+                pve.resolve("hook"),
+                mfsha + script.replace("/etc/pve", pve.toString()).replace("+ 60", "+ 5"));
+        return cluster.on(standby, "sh", hook.toString(), machine, "pre-start");
     }
 }
