@@ -109,7 +109,8 @@ final class EvictCommand extends AgentCommand {
     private String describeMounts(Eviction result) {
         if (result.mounts().isEmpty()) {
             return "mfsmaster has no " + (sessions.isEmpty() ? "" : "such ") + "session from "
-                    + String.join(" or ", result.addresses()) + ".\n";
+                    + String.join(" or ", result.addresses()) + ". If the mount uses another address of " + host
+                    + ", give that address; `mfsha status` lists the absent mounts that hold locks.\n";
         }
         var text = new StringBuilder();
         for (Eviction.Mount mount : result.mounts()) {

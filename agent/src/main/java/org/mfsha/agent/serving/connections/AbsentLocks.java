@@ -91,7 +91,8 @@ final class AbsentLocks {
 
     private String remedy(String host, List<Session> holders) {
         if (!connectedHosts.contains(holders.getFirst().address())) {
-            return "if " + host + " is off, run `mfsha evict " + host + "`; if it is only cut off, restore its network";
+            return "if " + host + " is off, run `mfsha evict " + host + "`; if it has rebooted, add `--session "
+                    + holders.getFirst().id() + "`; if it is only cut off, restore its network";
         }
         return host + " has another mount that is connected; if it has rebooted since, run `mfsha evict " + host
                 + " --session " + holders.getFirst().id() + "`";
