@@ -37,6 +37,6 @@ if [ "$1" -gt 1 ]; then upgrade=yes; fi
 if [ "$1" -eq 0 ] && [ -e /usr/lib/mfsha/before-removal ]; then /usr/lib/mfsha/before-removal; fi
 
 %postun
-if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
 %files -f @FILES@

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +38,9 @@ class ReleaseUpgradeLabTest {
     private static final Duration THINK_TIME = Duration.ofMillis(25);
 
     private static final int PROGRESS_OPERATIONS = 100;
+
+    /** What the commands of the note have printed on each host. */
+    private final Map<String, String> outputs = new HashMap<>();
 
     private Hosts hosts;
     private GuideRunner runner;
@@ -91,6 +96,9 @@ class ReleaseUpgradeLabTest {
         assertThat(hosts.machine("m2").run("mfsha", "--version")).startsWith("mfsha " + previous + ",");
 
         upgradeAll();
+        assertThat(outputs.get("w1"))
+                .as("a host with a mount, at which a reload would block systemd")
+                .contains("the cluster may have no leader");
         awaitProtectedCluster();
         for (String host : Hosts.NAMES) {
             assertThat(runningVersion(host)).isNotEqualTo(previous);
@@ -135,7 +143,7 @@ class ReleaseUpgradeLabTest {
         awaitStatus("m2", "the end of the problem", status -> !status.hasProblem("release-incompatible"));
     }
 
-    /** Handles the leader last, as the note advises. */
+    /** Stops the leader last, and starts it first, as the note advises. */
     private void upgradeAll() throws Exception {
         String leader = hosts.leader().orElseThrow().node();
         upgrade(Hosts.NAMES.stream()
@@ -147,8 +155,9 @@ class ReleaseUpgradeLabTest {
     private void upgrade(List<String> names) throws Exception {
         assertThat(UPGRADE.steps(CHAPTER)).isNotEmpty();
         for (Step step : UPGRADE.steps(CHAPTER)) {
-            for (String host : names) {
-                hosts.machine(host).run("bash", "-c", "cd /root && " + step.command());
+            for (String host : step.command().startsWith("systemctl start") ? names.reversed() : names) {
+                outputs.merge(
+                        host, hosts.machine(host).run("bash", "-c", "cd /root && " + step.command()), String::concat);
             }
         }
     }
