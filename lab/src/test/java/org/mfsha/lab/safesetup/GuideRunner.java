@@ -23,6 +23,12 @@ final class GuideRunner {
 
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
+    /**
+     * The guides use mfscli to wait for chunkservers. If the virtual IP was moved by hand, their hosts keep its old ARP
+     * entry for up to 45 s, and probe it for another 8 s (arp(7)).
+     */
+    private static final Duration CHUNKSERVER_TIMEOUT = Duration.ofMinutes(1);
+
     /** Read-only commands. They are retried until the output matches, as an operator who waits for a state would do. */
     private static final Pattern READ_ONLY_COMMANDS =
             Pattern.compile("(?:mfsha (?:status|doctor|history|archive list|switchover --dry-run)"
@@ -135,7 +141,7 @@ final class GuideRunner {
                 ? new String[] {"script", "--quiet", "--return", "--command", script, "/dev/null"}
                 : new String[] {"bash", "-c", script};
         Commands.Result result = Await.lastValue(
-                isReadOnly(step) ? RETRY_TIMEOUT : Duration.ZERO,
+                retryTimeout(step),
                 () -> hosts.machine(host).runWithInput(step.input(), arguments),
                 attempt -> deviation(step, attempt).isEmpty());
         Optional<String> failure = deviation(step, result);
@@ -143,6 +149,13 @@ final class GuideRunner {
         failure.ifPresent(reason -> System.out.println("DEVIATION in line " + step.line() + ": " + reason));
         return failure.map(reason -> document.name() + ":" + step.line() + ": [root@" + host + " ~]# " + command + "\n"
                 + reason + "\n" + result.output());
+    }
+
+    private static Duration retryTimeout(Step step) {
+        if (step.command().startsWith("mfscli")) {
+            return CHUNKSERVER_TIMEOUT;
+        }
+        return isReadOnly(step) ? RETRY_TIMEOUT : Duration.ZERO;
     }
 
     private Optional<String> deviation(Step step, Commands.Result result) {
