@@ -139,7 +139,8 @@ public final class ReportTable {
     public synchronized Problem missing(String node, int agentPort) {
         return NodeReport.missing(node, slot(node).failure.orElse("its report has not arrived yet"))
                 .withRemedy(
-                        "run `mfsha status` on " + node + ", and check that its TCP port " + agentPort + " is open");
+                        "run `mfsha status` on " + node + ", and check that its port " + agentPort
+                                + " is open for both TCP and UDP");
     }
 
     /**

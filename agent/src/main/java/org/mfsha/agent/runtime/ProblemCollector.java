@@ -59,6 +59,28 @@ final class ProblemCollector {
         return List.copyOf(problems);
     }
 
+    /**
+     * Replaces a node's reports of unreachable peers with one problem of that node.
+     *
+     * @param reported the problems that the node has detected, without those about peers that may really be down
+     */
+    static List<Problem> withBlockedMessages(String node, List<Problem> reported, int agentPort) {
+        Map<Boolean, List<Problem>> byUnreachable =
+                reported.stream().collect(Collectors.partitioningBy(found -> found.id() == ProblemId.NODE_UNREACHABLE));
+        String senders = byUnreachable.getOrDefault(true, List.of()).stream()
+                .map(Problem::subject)
+                .collect(Collectors.joining(", "));
+        if (senders.isEmpty()) {
+            return reported;
+        }
+        Problem blocked = ProblemId.MESSAGES_BLOCKED.problem(
+                node,
+                node + " receives no messages from the running agents of " + senders + ", so an election can fail",
+                "open port " + agentPort + " of " + node + " for UDP from all nodes, and check the network");
+        return Stream.concat(Stream.of(blocked), byUnreachable.getOrDefault(false, List.of()).stream())
+                .toList();
+    }
+
     /** Returns the effect of having no synchronous standby. A leader that cannot hold replies blocks no client. */
     static Problem withoutSynchronousStandby(SynchronousStandbys.Mode mode, List<Problem> others, int agentPort) {
         boolean holdsReplies = others.stream().noneMatch(problem -> problem.id() == ProblemId.SYNCHRONOUS_FAILED);

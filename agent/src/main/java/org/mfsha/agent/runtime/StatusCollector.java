@@ -245,8 +245,7 @@ final class StatusCollector {
         Stream<Problem> ofPeers = nodes.stream()
                 .filter(node -> node.reachable() && !isSelf(node.name()))
                 .flatMap(peer -> reportedBy(peer).stream());
-        return Stream.concat(ofPeers, registry.list().stream().filter(found -> isNews(self, found)))
-                .toList();
+        return Stream.concat(ofPeers, newsIn(self, registry.list()).stream()).toList();
     }
 
     /** Adds the problems that follow from the state of the whole cluster. */
@@ -299,9 +298,13 @@ final class StatusCollector {
         if (report.isEmpty()) {
             return List.of(health.reports().missing(name, agentPort()));
         }
-        return report.get().problems().stream()
-                .filter(found -> isNews(name, found))
-                .toList();
+        return newsIn(name, report.get().problems());
+    }
+
+    private List<Problem> newsIn(String reporter, List<Problem> detected) {
+        List<Problem> news =
+                detected.stream().filter(found -> isNews(reporter, found)).toList();
+        return ProblemCollector.withBlockedMessages(reporter, news, agentPort());
     }
 
     /**

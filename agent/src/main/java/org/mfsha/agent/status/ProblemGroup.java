@@ -3,6 +3,7 @@ package org.mfsha.agent.status;
 import static org.mfsha.agent.status.ProblemId.CHUNKSERVERS_DISCONNECTED;
 import static org.mfsha.agent.status.ProblemId.CHUNKS_ENDANGERED;
 import static org.mfsha.agent.status.ProblemId.HOSTS_NOT_RECONNECTED;
+import static org.mfsha.agent.status.ProblemId.MESSAGES_BLOCKED;
 import static org.mfsha.agent.status.ProblemId.NOT_SYNCHRONOUS;
 import static org.mfsha.agent.status.ProblemId.NO_HOT_STANDBY;
 import static org.mfsha.agent.status.ProblemId.NO_SPARE_VOTE;
@@ -63,9 +64,10 @@ public record ProblemGroup(Problem cause, List<Problem> consequences) {
         if (LACK_OF_NODES.contains(problem.id())) {
             return follows;
         }
-        // Without its report, nothing more is known about a node that is not ready.
-        boolean isUnexplained = problem.id() == STANDBY_NOT_READY && cause.id() == REPORT_MISSING;
-        return isSameHost && ((OF_THE_SAME_HOST.contains(problem.id()) && follows) || isUnexplained);
+        // A node cannot become ready while its port is blocked, and nothing more may be known about it.
+        boolean isCutOff = problem.id() == STANDBY_NOT_READY
+                && (cause.id() == REPORT_MISSING || cause.id() == MESSAGES_BLOCKED);
+        return isSameHost && ((OF_THE_SAME_HOST.contains(problem.id()) && follows) || isCutOff);
     }
 
     private Stream<Problem> all() {

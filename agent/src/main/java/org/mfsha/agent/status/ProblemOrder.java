@@ -18,6 +18,7 @@ import static org.mfsha.agent.status.ProblemId.LEADER_DISK_FULL;
 import static org.mfsha.agent.status.ProblemId.LEADER_ISOLATED;
 import static org.mfsha.agent.status.ProblemId.MASTER_HUNG;
 import static org.mfsha.agent.status.ProblemId.MASTER_TERMINATED;
+import static org.mfsha.agent.status.ProblemId.MESSAGES_BLOCKED;
 import static org.mfsha.agent.status.ProblemId.MOOSEFS_UPGRADE;
 import static org.mfsha.agent.status.ProblemId.MOUNTS_REFUSED;
 import static org.mfsha.agent.status.ProblemId.NODE_REMOVED;
@@ -75,8 +76,8 @@ public final class ProblemOrder {
                         ELECTION_SETTINGS_MISMATCH,
                         NO_VOTER_STATE,
                         NODE_SUPERSEDED);
-            case NODE_UNREACHABLE -> Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
-            case NO_SPARE_VOTE -> Set.of(NODE_UNREACHABLE, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, DISK_FAILED);
+            case NODE_UNREACHABLE, MESSAGES_BLOCKED -> Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
+            case NO_SPARE_VOTE -> Set.of(NODE_UNREACHABLE, MESSAGES_BLOCKED, REPORT_MISSING, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, DISK_FAILED);
             case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED ->
                 Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, SYNCHRONOUS_FAILED);
             case STANDBY_NOT_READY ->
@@ -90,6 +91,7 @@ public final class ProblemOrder {
                         MOOSEFS_UPGRADE,
                         REPLICA_DIFFERS,
                         REPLICATION_LAG,
+                        MESSAGES_BLOCKED,
                         REPORT_MISSING); // A blocked TCP port also keeps the acknowledgements from the leader.
             case SYNCHRONOUS_FAILED, RECOVERY_PROXY_FAILED -> Set.of(INTERPOSER_INACTIVE);
             case HOSTS_NOT_RECONNECTED -> Set.of(NODE_UNREACHABLE, MOUNTS_REFUSED, ALL_MOUNTS_REFUSED);

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.mfsha.agent.status.Risk.Kind;
 import org.mfsha.core.NodeKind;
@@ -335,7 +336,7 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         List<Member> members = new ArrayList<>();
         for (NodeStatus node : status.nodes()) {
             if (!node.isRemote()) {
-                boolean votes = node.reachable() && node.settingsMatch().orElse(true);
+                boolean votes = node.reachable() && node.settingsMatch().orElse(true) && hearsLeader(node);
                 boolean hot = votes && node.hot();
                 // A hot standby has caught up, so it becomes synchronous within moments.
                 members.add(new Member(
@@ -343,6 +344,11 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             }
         }
         return new Layout(status.leader(), members);
+    }
+
+    /** The heartbeats of a node also arrive if its firewall admits no messages. It then reports epoch 0. */
+    private boolean hearsLeader(NodeStatus node) {
+        return external || status.leader().isEmpty() || node.epoch() > 0;
     }
 
     private List<String> synchronousStandbys() {
@@ -477,13 +483,21 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             if (members.stream().anyMatch(member -> !member.node().reachable())) {
                 return "bring back the other nodes";
             }
-            List<String> ignored = members.stream()
-                    .filter(member -> !member.votes())
-                    .map(member -> member.node().name())
-                    .toList();
-            return ignored.isEmpty()
+            String ignored = names(member -> !member.node().settingsMatch().orElse(true));
+            if (!ignored.isEmpty()) {
+                return "make the election settings of this node and of " + ignored + " identical";
+            }
+            String withoutLeader = names(member -> !member.votes());
+            return withoutLeader.isEmpty()
                     ? "add a node with `mfsha member add`"
-                    : "make the election settings of this node and of " + String.join(", ", ignored) + " identical";
+                    : "if this persists, run `mfsha status` on " + withoutLeader + " to see why no leader is known there";
+        }
+
+        private String names(Predicate<Member> condition) {
+            return members.stream()
+                    .filter(condition)
+                    .map(member -> member.node().name())
+                    .collect(Collectors.joining(", "));
         }
 
         String describeVotes() {

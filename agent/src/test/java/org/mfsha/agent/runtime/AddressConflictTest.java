@@ -13,6 +13,7 @@ import org.mfsha.agent.messages.PeerStatus;
 import org.mfsha.agent.serving.vip.VirtualIpMonitor;
 import org.mfsha.agent.status.Role;
 import org.mfsha.core.history.Position;
+import org.mfsha.core.replica.Eligibility.Condition;
 import org.mfsha.core.replica.Eligibility.Reason;
 
 /** Tests the advice for a virtual IP that another host uses. */
@@ -53,15 +54,19 @@ final class AddressConflictTest {
             }
 
             monitor.check(new CountDownLatch(1));
-            assertThat(monitor.conditions()).noneMatch(found -> found.reason() == Reason.ADDRESS_CONFLICT);
+            assertThat(monitor.conditions()).noneMatch(AddressConflictTest::concernsTheOwner);
 
             candidate.virtualIp.acceptsClients = true;
             monitor.check(new CountDownLatch(1));
-            assertThat(monitor.conditions().toString()).contains("ADDRESS_CONFLICT", "no other agent is reachable");
+            assertThat(monitor.conditions().toString()).contains("ADDRESS_UNCHECKED", "no other agent is reachable");
 
             peers.accept(CandidateFixture.PREVIOUS_LEADER, 1, owner, true);
-            assertThat(monitor.conditions()).noneMatch(found -> found.reason() == Reason.ADDRESS_CONFLICT);
+            assertThat(monitor.conditions()).noneMatch(AddressConflictTest::concernsTheOwner);
         }
+    }
+
+    private static boolean concernsTheOwner(Condition found) {
+        return found.reason() == Reason.ADDRESS_CONFLICT || found.reason() == Reason.ADDRESS_UNCHECKED;
     }
 
     private static VirtualIpMonitor monitor(CandidateFixture candidate) {

@@ -17,7 +17,7 @@ public final class RiskExamples {
      *
      * @param description the nodes, separated by commas. Each has a name, which starts with m for a candidate, w for a
      *     witness or r for a remote standby, and a role. It may be followed by {@code hot}, {@code sync},
-     *     {@code mismatch}, or a member of {@link NodeStatus} in the form {@code name=text}
+     *     {@code mismatch}, {@code deaf}, or a member of {@link NodeStatus} in the form {@code name=text}
      */
     public static Status status(String self, String description, Problem... problems) {
         List<NodeStatus> nodes = new ArrayList<>();
@@ -61,6 +61,7 @@ public final class RiskExamples {
         Map<String, Object> members = RecordJson.toMap(
                 StatusExamples.node(name, kind, role, words.contains("hot"), role != Role.UNREACHABLE));
         members.put("settingsMatch", !words.contains("mismatch"));
+        members.put("epoch", words.contains("deaf") ? 0L : 2L);
         Stream<String[]> assignments = words.stream().map(word -> word.split("=", -1));
         assignments.filter(parts -> parts.length == 2).forEach(parts -> members.put(parts[0], value(parts)));
         return RecordJson.read(NodeStatus.class, members);

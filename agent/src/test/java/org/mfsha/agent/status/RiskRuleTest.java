@@ -31,6 +31,7 @@ final class RiskRuleTest {
         m1 leader, m2 standby hot sync, w1 witness                     | m2 | second-copy failover
         m1 leader, m2 standby hot sync, w1 witness                     | m1 | second-copy failover
         m1 leader, m2 standby hot sync, w1 witness, r1 remote          | r1 | ''
+        m1 leader, m2 standby hot sync, w1 witness deaf                | m2 | quorum
         m1 leader, m2 standby hot, m3 standby hot, w1 witness, w2 witness | m1 | ''
         m1 leader, m2 unreachable, w1 witness                          | w1 | quorum
         m1 leader, m2 unreachable, w1 witness, r1 remote               | w1 | quorum
@@ -246,6 +247,7 @@ final class RiskRuleTest {
             m1 leader, m2 unreachable, m3 standby hot           | external | true  | ''
             m1 leader, m2 standby hot sync, w1 unreachable      | quorum   | false | no-spare-vote
             m1 leader, m2 standby hot sync, w1 witness mismatch | quorum   | false | no-spare-vote
+            m1 leader, m2 standby hot sync, m3 standby hot deaf | quorum   | false | no-spare-vote
             m1 leader, m2 rebuilding sync, w1 witness           | quorum   | false | no-hot-standby
             m1 leader, m2 unreachable, w1 witness               | quorum   | false | no-spare-vote no-hot-standby
             m1 unreachable, m2 standby hot, w1 unreachable      | quorum   | false | ''

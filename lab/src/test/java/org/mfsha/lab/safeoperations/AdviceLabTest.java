@@ -16,7 +16,6 @@ import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.fixture.Advice;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.fixture.SharedClusterTests;
-import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 
 /**
@@ -55,15 +54,23 @@ class AdviceLabTest extends SharedClusterTests {
         assertThat(cluster.on(standby, "nft", rules).exit()).isZero();
         cluster.awaitProblem(standby, "node-unreachable", leader, "port 9430");
 
-        // The standby probes the virtual IP every three seconds, and reports no result that is harmless.
-        AgentStatus last = Await.lastValue(
-                Duration.ofSeconds(8),
-                () -> cluster.lab().agent(standby).status(),
-                status -> status.isNotReady(standby, "address-conflict"));
+        cluster.awaitNotReady(standby, standby, "address-unchecked", "port 9430");
 
-        assertThat(last.isNotReady(standby, "address-conflict")).isFalse();
         assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("mfsha leave", "without an agent");
         assertThat(cluster.mfsha(leader, "status").output()).contains("9430").doesNotContain("address-conflict");
+    }
+
+    @Test
+    void nodeThatReceivesNoDatagramsIsOneProblemAndDoesNotCountAsAVoter() throws Exception {
+        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
+                + " add rule ip fault in udp dport 9430 drop";
+        assertThat(cluster.on(WITNESS, "nft", rules).exit()).isZero();
+
+        cluster.awaitProblem(leader, "messages-blocked", WITNESS, "UDP");
+
+        assertThat(cluster.mfsha(leader, "status").output())
+                .containsPattern("Redundant: +NO")
+                .doesNotContain("node-unreachable");
     }
 
     @Test

@@ -43,16 +43,20 @@ final class ElectionChecks implements ProblemSource {
             ReadinessRules.slowDisk(self, voteWriteTime.get(), electionTimeout).ifPresent(found::add);
         }
         ClockRules.degradation(self, peers.clockOffsets(cluster)).ifPresent(found::add);
-        if (cluster.self().kind() == NodeKind.CANDIDATE) {
-            for (Node peer : cluster.peers()) {
-                if (peer.kind().votes() && !peers.isReachable(new NodeId(peer.name()))) {
-                    found.add(ProblemId.NODE_UNREACHABLE.problem(
-                            peer.name(),
-                            self + " receives no messages from " + peer.name() + ", whose vote it may need",
-                            "open port " + cluster.agentPort() + " between them"));
-                }
+        for (Node peer : cluster.peers()) {
+            if (exchangeVotes(cluster.self(), peer) && !peers.isReachable(new NodeId(peer.name()))) {
+                found.add(ProblemId.NODE_UNREACHABLE.problem(
+                        peer.name(),
+                        self + " receives no messages from " + peer.name(),
+                        "open port " + cluster.agentPort() + " between them"));
             }
         }
         return found;
+    }
+
+    private static boolean exchangeVotes(Node one, Node other) {
+        return one.kind().votes()
+                && other.kind().votes()
+                && (one.kind() == NodeKind.CANDIDATE || other.kind() == NodeKind.CANDIDATE);
     }
 }

@@ -259,12 +259,18 @@ public final class VirtualIpMonitor {
     }
 
     /** A node that hears no other one cannot distinguish a plain mfsmaster from a healthy leader. */
-    private String describeSilentMaster(String node) {
-        return peers.reachable().isEmpty()
-                ? "an mfsmaster serves at the virtual IP on " + node + ", but no other agent is reachable from here:"
-                        + " check that port " + members.cluster().agentPort() + " is open, and that the agents run"
-                : "an mfsmaster without an agent serves at the virtual IP on " + node + ": if that node has left the"
-                        + " cluster, run `mfsha leave` on all other nodes; otherwise start its agent";
+    private Condition describeSilentMaster(String node) {
+        if (peers.reachable().isEmpty()) {
+            return new Condition(
+                    Reason.ADDRESS_UNCHECKED,
+                    "an mfsmaster serves at the virtual IP on " + node + ", but no other agent is reachable from here:"
+                            + " check that port " + members.cluster().agentPort()
+                            + " is open, and that the agents run");
+        }
+        return new Condition(
+                Reason.ADDRESS_CONFLICT,
+                "an mfsmaster without an agent serves at the virtual IP on " + node + ": if that node has left the"
+                        + " cluster, run `mfsha leave` on all other nodes; otherwise start its agent");
     }
 
     /**
@@ -327,8 +333,10 @@ public final class VirtualIpMonitor {
                                                         + " omits this one, run `mfsha leave` here"
                                                 : ", which is not a node of this cluster: "
                                                         + "remove the address from that host")));
-        Reason.ADDRESS_CONFLICT.addTo(
-                found, plainMasterNode.filter(this::isSilentWithoutLeader).map(this::describeSilentMaster));
+        plainMasterNode
+                .filter(this::isSilentWithoutLeader)
+                .map(this::describeSilentMaster)
+                .ifPresent(found::add);
         Reason.NO_LINK.addTo(found, linkProblem);
         Reason.NO_SECONDARY_LINK.addTo(found, secondaryLinkProblem);
         Reason.PORTS_IN_USE.addTo(found, portsInUse);
