@@ -65,7 +65,7 @@ final class InterposerVariantsIT {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = ';', textBlock = """
             wrong new session; session = (uint32_t) decode(reply.payload + 4, 4); session = 99
-            wrong resumed session; decode(fields + 1, 4); decode(fields + 5, 4)
+            wrong resumed session; (uint32_t) decode(fields + 1, 4); (uint32_t) decode(fields + 5, 4)
             wrong version; add_record(session, entry->version,; add_record(session, entry->version + 1,
             wrong checksum; 31 * checksum; 33 * checksum
             wrong inode; CLTOMA_FUSE_LINK, IN_REQUEST; CLTOMA_FUSE_LINK, END_OF_REPLY
