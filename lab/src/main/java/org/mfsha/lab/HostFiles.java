@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.mfsha.lab.system.Commands;
 
@@ -98,14 +99,14 @@ final class HostFiles {
     }
 
     /**
-     * Replaces the unrestricted exports with one export per client and candidate, and writes the password to these
-     * hosts.
+     * Replaces the unrestricted exports with one export per client, candidate and witness, and writes the password to
+     * these hosts.
      */
     void restrictExports(String password) throws IOException {
         String options = " / rw,alldirs,admin,maproot=0:0,password=" + password;
         List<String> exports = new ArrayList<>(List.of(LabNetwork.EMULATED_NETWORK + " / rw,maproot=0:0"));
         for (Host host : spec.hosts()) {
-            if (host.kind() == HostKind.CLIENT || host.kind() == HostKind.CANDIDATE) {
+            if (Set.of(HostKind.CLIENT, HostKind.CANDIDATE, HostKind.WITNESS).contains(host.kind())) {
                 exports.add(host.address() + options);
                 exports.add(host.address() + " . rw,password=" + password); // the trash
                 Files.writeString(host.etc(MOUNT_PASSWORD), password);
