@@ -108,6 +108,12 @@ final class CliTest {
     }
 
     @Test
+    void initRefusesAUserInPlaceOfTheNameOfANode() {
+        assertThat(run("init", "admin@m2", "--dry-run", "-c", config.toString())).isNotZero();
+        assertThat(err.toString()).contains("--ssh-user admin");
+    }
+
+    @Test
     void everyCommandHasHelp() {
         for (String command : List.of(
                 "run",

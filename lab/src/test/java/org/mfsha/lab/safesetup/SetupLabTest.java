@@ -184,8 +184,9 @@ class SetupLabTest {
         interrupt("m1", "before-enable");
         reboot("m1");
         assertServes();
+        shell("m1", "sed -i 's/^.* m1$/127.0.1.1 m1/' /etc/hosts");
         assertThat(shell("m1", INIT + " --yes"))
-                .contains("add the address", READY)
+                .contains("add the address", "Point the name m1 to 10.77.0.11", READY)
                 .doesNotContain("disable");
 
         shell("m1", "systemctl stop moosefs-master");

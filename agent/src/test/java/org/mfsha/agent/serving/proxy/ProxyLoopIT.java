@@ -180,6 +180,28 @@ final class ProxyLoopIT implements ProxyLoop.Host {
         });
     }
 
+    /** A mount that gets no replies cannot resend its writes, so that time must not count towards the recovery. */
+    @Test
+    void doesNotHandOverWhileMfsmasterHoldsItsReplies() throws Exception {
+        withProxy(() -> {
+            var ticks = new Semaphore(0);
+            long heldSince = BootClock.nanos() - Duration.ofSeconds(1).toNanos();
+            loop.watchHeldReplies(() -> {
+                ticks.release();
+                return Optional.of(heldSince);
+            });
+            assertThat(ticks.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+            registration = RECOVERED;
+            ticks.drainPermits();
+            assertThat(ticks.tryAcquire(3, TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+
+            assertThat(loop.report().handingOver()).as("a handover while replies are held").isFalse();
+            loop.watchHeldReplies(Optional::empty);
+            handOver();
+        });
+    }
+
     @Test
     void sendsKeepAliveToAClientWhoseRequestItKeepsRetrying() throws Exception {
         withProxy(() -> {
