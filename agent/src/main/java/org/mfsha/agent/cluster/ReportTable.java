@@ -138,9 +138,8 @@ public final class ReportTable {
     /** Returns the problem to list for a reachable node that has no {@link #current} report. */
     public synchronized Problem missing(String node, int agentPort) {
         return NodeReport.missing(node, slot(node).failure.orElse("its report has not arrived yet"))
-                .withRemedy(
-                        "run `mfsha status` on " + node + ", and check that its port " + agentPort
-                                + " is open for both TCP and UDP");
+                .withRemedy("run `mfsha status` on " + node + ", and check that its port " + agentPort
+                        + " is open for both TCP and UDP");
     }
 
     /**

@@ -65,8 +65,8 @@ public record ProblemGroup(Problem cause, List<Problem> consequences) {
             return follows;
         }
         // A node cannot become ready while its port is blocked, and nothing more may be known about it.
-        boolean isCutOff = problem.id() == STANDBY_NOT_READY
-                && (cause.id() == REPORT_MISSING || cause.id() == MESSAGES_BLOCKED);
+        boolean isCutOff =
+                problem.id() == STANDBY_NOT_READY && (cause.id() == REPORT_MISSING || cause.id() == MESSAGES_BLOCKED);
         return isSameHost && ((OF_THE_SAME_HOST.contains(problem.id()) && follows) || isCutOff);
     }
 

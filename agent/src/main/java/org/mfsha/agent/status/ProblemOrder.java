@@ -76,8 +76,16 @@ public final class ProblemOrder {
                         ELECTION_SETTINGS_MISMATCH,
                         NO_VOTER_STATE,
                         NODE_SUPERSEDED);
-            case NODE_UNREACHABLE, MESSAGES_BLOCKED -> Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
-            case NO_SPARE_VOTE -> Set.of(NODE_UNREACHABLE, MESSAGES_BLOCKED, REPORT_MISSING, ELECTION_SETTINGS_MISMATCH, NO_VOTER_STATE, DISK_FAILED);
+            case NODE_UNREACHABLE, MESSAGES_BLOCKED ->
+                Set.of(KEY_MISMATCH, NO_VOTER_STATE, ADDRESSES_CHANGED, NODE_REMOVED);
+            case NO_SPARE_VOTE ->
+                Set.of(
+                        NODE_UNREACHABLE,
+                        MESSAGES_BLOCKED,
+                        REPORT_MISSING,
+                        ELECTION_SETTINGS_MISMATCH,
+                        NO_VOTER_STATE,
+                        DISK_FAILED);
             case NO_HOT_STANDBY, NOT_SYNCHRONOUS, CLIENTS_BLOCKED ->
                 Set.of(NODE_UNREACHABLE, STANDBY_NOT_READY, SYNCHRONOUS_FAILED);
             case STANDBY_NOT_READY ->

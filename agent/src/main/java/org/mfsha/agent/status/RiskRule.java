@@ -490,7 +490,8 @@ public record RiskRule(Status status, boolean external, boolean strict) {
             String withoutLeader = names(member -> !member.votes());
             return withoutLeader.isEmpty()
                     ? "add a node with `mfsha member add`"
-                    : "if this persists, run `mfsha status` on " + withoutLeader + " to see why no leader is known there";
+                    : "if this persists, run `mfsha status` on " + withoutLeader
+                            + " to see why no leader is known there";
         }
 
         private String names(Predicate<Member> condition) {
