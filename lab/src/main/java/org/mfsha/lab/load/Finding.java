@@ -13,6 +13,8 @@ public record Finding(Kind kind, Anomaly anomaly) {
         WRONG_DATABASES(true),
         /** A new mount showed a wrong file, snapshot or database. */
         WRONG_STORED_FILES(true),
+        /** The lock on a shared file was refused, although its last holder had released it. */
+        STALE_LOCKS(true),
         /** A read of a shared file was wrong, and became correct when it was repeated. */
         CORRECTED_SHARED_READS(false),
         /** A read of a shared file with a fixed length stayed wrong. The mount has missed an invalidation. */

@@ -140,10 +140,20 @@ final class FsxFile implements Subject {
     private void takeTurn(int mount, Runnable operations) {
         turn = mount;
         log.addForWholeFile("lock on mount " + turn);
-        run(Kind.LOCK, () -> file().lock());
+        lock();
         operations.run();
         sync();
         run(Kind.UNLOCK, () -> file().unlock());
+    }
+
+    /** The previous turn has released the lock. If that change was lost, a blocking request would wait for ever. */
+    private void lock() {
+        var isRefused = new AtomicBoolean();
+        run(Kind.LOCK, () -> isRefused.set(!file().tryLock()));
+        if (isRefused.get()) {
+            findings.add(Finding.Kind.STALE_LOCKS, operation(Kind.LOCK), "a released lock is still held");
+            isUsable = false;
+        }
     }
 
     private OpenFile file() {

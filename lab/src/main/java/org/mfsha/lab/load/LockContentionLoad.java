@@ -93,10 +93,10 @@ public final class LockContentionLoad implements AutoCloseable {
     }
 
     /**
-     * Calls flock(2), which the JDK does not offer. The lock belongs to the open file, which stays open until the
-     * process exits.
+     * Calls flock(2), which the JDK does not offer, and returns false if the lock is taken. The lock belongs to the
+     * open file.
      */
-    private static boolean tryFlock(int descriptor) throws IOException {
+    static boolean tryFlock(int descriptor) throws IOException {
         try {
             FLOCK.call(descriptor, LOCK_EX | LOCK_NB);
             return true;

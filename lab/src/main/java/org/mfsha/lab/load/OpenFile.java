@@ -156,6 +156,11 @@ final class OpenFile implements AutoCloseable {
         FLOCK.call(descriptor.number(), LOCK_EX);
     }
 
+    /** Returns false if another descriptor has the lock. */
+    boolean tryLock() throws IOException {
+        return LockContentionLoad.tryFlock(descriptor.number());
+    }
+
     void unlock() throws IOException {
         FLOCK.call(descriptor.number(), LOCK_UN);
     }
