@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
@@ -25,11 +27,11 @@ import org.mfsha.lab.system.HostProcess;
  * @param pid the agent's process, which shows whether it was restarted between two measurements
  */
 record AgentResources(long pid, Map<Kind, Long> amounts) {
-    /** A resource, with the growth that is not yet a leak. One leaked object in each takeover must exceed it. */
+    /** A resource, with the growth that is not yet a leak. One leaked thread or file per takeover exceeds it. */
     enum Kind {
         /** The resident memory also has garbage, and code that is compiled late. */
         RESIDENT_KIB(4096),
-        /** The objects that survive a full garbage collection. */
+        /** The objects that survive a full garbage collection, without the {@link #EXPECTED_ROWS}. */
         LIVE_HEAP_KIB(256),
         /** Includes virtual threads. */
         THREADS(2),
@@ -44,6 +46,19 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         }
     }
 
+    /**
+     * The tables that grow on purpose in a soak test: the class of a row, and the bytes that one row retains. These are
+     * the history of takeovers, the master's sessions, and the last 4,096 ends of writes. Each verification leaves
+     * sessions behind, because a new mfsmaster deletes none in its first two minutes (sessions.c, 4.59.2).
+     */
+    private static final Map<String, Integer> EXPECTED_ROWS = Map.of(
+            "org.mfsha.agent.status.TakeoverRecord", 2_000,
+            "org.mfsha.moosefs.takeover.clients.SessionTracker$Session", 1_000,
+            "org.mfsha.moosefs.takeover.commands.ChunkLockTracker$WriteEnd", 128);
+
+    private static final Pattern HISTOGRAM_ROW =
+            Pattern.compile("(?m)^ *\\d+: +(?<objects>\\d+) +(?<bytes>\\d+) +(?<class>\\S+)");
+
     /** The least number of measurements that {@link #growth} accepts. */
     static final int MIN_MEASUREMENTS = 4;
 
@@ -55,7 +70,7 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         }
         long pid = agents.getFirst().pid();
         Map<Kind, Long> amounts = new TreeMap<>();
-        amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(pid));
+        amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(jcmd(pid, "GC.class_histogram")));
         amounts.put(Kind.RESIDENT_KIB, agents.getFirst().residentKib());
         amounts.put(Kind.THREADS, threads(pid, host.var("threads.txt")));
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
@@ -104,10 +119,19 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
                 .orElseThrow();
     }
 
-    /** The last line of the histogram has the word "Total", the number of objects, and their bytes. */
-    private static long liveHeapKib(long pid) throws IOException, InterruptedException {
-        String histogram = jcmd(pid, "GC.class_histogram").strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1024;
+    /** Adds up a histogram of jcmd. Fillers are no objects, but gaps that the garbage collector has left. */
+    static long liveHeapKib(String histogram) {
+        long bytes = 0;
+        for (MatchResult row : HISTOGRAM_ROW.matcher(histogram).results().toList()) {
+            if (!row.group("class").contains("jdk.internal.vm.Filler")) {
+                bytes += Long.parseLong(row.group("bytes"))
+                        - Long.parseLong(row.group("objects")) * EXPECTED_ROWS.getOrDefault(row.group("class"), 0);
+            }
+        }
+        if (bytes <= 0) {
+            throw new IllegalArgumentException("jcmd has printed no histogram: " + histogram);
+        }
+        return bytes / 1024;
     }
 
     /** Each thread of a dump starts with a line such as {@code #23 "name" virtual}. */

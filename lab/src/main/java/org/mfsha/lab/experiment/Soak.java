@@ -95,6 +95,7 @@ public final class Soak extends Experiment {
     private void run(Lab lab, TakeoverLog log) throws IOException, InterruptedException, TimeoutException {
         var random = new SplittableRandom(seed);
         var jobs = new JobRecorder();
+        letEachCandidateLead(lab);
         try (var clients =
                 new ModelWorkload(lab, List.of("client1", "client2"), "clients", FILES, random.nextLong(), jobs)) {
             for (int number = 1; number <= takeovers; number++) {
@@ -110,6 +111,13 @@ public final class Soak extends Experiment {
                     measure(lab, log, number);
                 }
             }
+        }
+    }
+
+    /** The first leadership loads several MiB of code, which would count as growth if it came late in the run. */
+    private static void letEachCandidateLead(Lab lab) throws IOException, InterruptedException, TimeoutException {
+        for (Host candidate : lab.hosts(HostKind.CANDIDATE).reversed()) {
+            causeTakeover(lab, Fault.step("switchover", _ -> lab.switchover(Optional.of(candidate.name()))));
         }
     }
 

@@ -30,6 +30,17 @@ final class AgentResourcesTest {
     }
 
     @Test
+    void liveHeapOmitsFillersAndTheRowsThatAreExpected() {
+        assertThat(AgentResources.liveHeapKib("""
+                         num     #instances         #bytes  class name (module)
+                           1:           100         102400  [B (java.base@25.0.3)
+                           2:             9          51200  [Ljdk.internal.vm.FillerElement; (java.base@25.0.3)
+                           3:  32  1024  org.mfsha.moosefs.takeover.commands.ChunkLockTracker$WriteEnd
+                        Total           141         154624
+                        """)).isEqualTo(100 + 1 - 4);
+    }
+
+    @Test
     void restartOfTheAgentFailsTheTest() {
         List<AgentResources> series = LongStream.of(1, 1, 2, 2)
                 .mapToObj(pid -> new AgentResources(pid, Map.of()))
