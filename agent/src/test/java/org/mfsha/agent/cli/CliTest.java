@@ -109,7 +109,8 @@ final class CliTest {
 
     @Test
     void initRefusesAUserInPlaceOfTheNameOfANode() {
-        assertThat(run("init", "admin@m2", "--dry-run", "-c", config.toString())).isNotZero();
+        assertThat(run("init", "admin@m2", "--dry-run", "-c", config.toString()))
+                .isNotZero();
         assertThat(err.toString()).contains("--ssh-user admin");
     }
 

@@ -194,9 +194,12 @@ final class ProxyLoopIT implements ProxyLoop.Host {
 
             registration = RECOVERED;
             ticks.drainPermits();
-            assertThat(ticks.tryAcquire(3, TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(ticks.tryAcquire(3, TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
 
-            assertThat(loop.report().handingOver()).as("a handover while replies are held").isFalse();
+            assertThat(loop.report().handingOver())
+                    .as("a handover while replies are held")
+                    .isFalse();
             loop.watchHeldReplies(Optional::empty);
             handOver();
         });
