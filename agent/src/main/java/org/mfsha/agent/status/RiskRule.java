@@ -346,9 +346,16 @@ public record RiskRule(Status status, boolean external, boolean strict) {
         return new Layout(status.leader(), members);
     }
 
-    /** The heartbeats of a node also arrive if its firewall admits no messages. It then reports epoch 0. */
+    /**
+     * The heartbeats of a node also arrive if its firewall admits no messages. It then reports epoch 0. So does any
+     * node for a moment after its start or during a takeover, so a problem must confirm the cause.
+     */
     private boolean hearsLeader(NodeStatus node) {
-        return external || status.leader().isEmpty() || node.epoch() > 0;
+        boolean isBlocked = status.lacksReportOf(node.name())
+                || status.problems().stream()
+                        .anyMatch(problem -> problem.id() == ProblemId.MESSAGES_BLOCKED
+                                && problem.subject().equals(node.name()));
+        return external || status.leader().isEmpty() || node.epoch() > 0 || !isBlocked;
     }
 
     private List<String> synchronousStandbys() {

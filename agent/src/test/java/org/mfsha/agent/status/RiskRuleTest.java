@@ -31,7 +31,6 @@ final class RiskRuleTest {
         m1 leader, m2 standby hot sync, w1 witness                     | m2 | second-copy failover
         m1 leader, m2 standby hot sync, w1 witness                     | m1 | second-copy failover
         m1 leader, m2 standby hot sync, w1 witness, r1 remote          | r1 | ''
-        m1 leader, m2 standby hot sync, w1 witness deaf                | m2 | quorum
         m1 leader, m2 standby hot, m3 standby hot, w1 witness, w2 witness | m1 | ''
         m1 leader, m2 unreachable, w1 witness                          | w1 | quorum
         m1 leader, m2 unreachable, w1 witness, r1 remote               | w1 | quorum
@@ -247,7 +246,7 @@ final class RiskRuleTest {
             m1 leader, m2 unreachable, m3 standby hot           | external | true  | ''
             m1 leader, m2 standby hot sync, w1 unreachable      | quorum   | false | no-spare-vote
             m1 leader, m2 standby hot sync, w1 witness mismatch | quorum   | false | no-spare-vote
-            m1 leader, m2 standby hot sync, m3 standby hot deaf | quorum   | false | no-spare-vote
+            m1 leader, m2 standby hot sync, w1 witness deaf     | quorum   | true  | ''
             m1 leader, m2 rebuilding sync, w1 witness           | quorum   | false | no-hot-standby
             m1 leader, m2 unreachable, w1 witness               | quorum   | false | no-spare-vote no-hot-standby
             m1 unreachable, m2 standby hot, w1 unreachable      | quorum   | false | ''
@@ -273,6 +272,15 @@ final class RiskRuleTest {
         assertThat(new RiskRule(status, false, false).withRedundancy().redundancy())
                 .map(Redundancy::canLoseHost)
                 .contains(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MESSAGES_BLOCKED", "REPORT_MISSING"})
+    void nodeThatKnowsNoLeaderBehindABlockedPortHasNoVote(ProblemId cause) {
+        var rule = new RiskRule(status("m1", HEALTHY + " deaf", cause.problem("w1", "", "")), false, false);
+
+        assertThat(kinds(rule, new Disruption.Stop("m2"))).isEqualTo("quorum");
+        assertThat(rule.withRedundancy().problems()).map(Problem::id).contains(ProblemId.NO_SPARE_VOTE);
     }
 
     @Test

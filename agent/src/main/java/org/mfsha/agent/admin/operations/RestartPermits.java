@@ -106,7 +106,10 @@ public final class RestartPermits {
 
     private static boolean isReady(LastSeen peer) {
         Role role = peer.status().role();
-        return peer.status().hot() || role == Role.WITNESS || role == Role.REMOTE || role == Role.MAINTENANCE;
+        boolean followsLeader = peer.status().epoch() > 0;
+        return peer.status().hot()
+                || role == Role.REMOTE
+                || (followsLeader && (role == Role.WITNESS || role == Role.MAINTENANCE));
     }
 
     private Optional<LastSeen> reachablePeer(String node) {
