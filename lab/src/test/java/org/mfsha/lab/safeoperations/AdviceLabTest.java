@@ -55,6 +55,7 @@ class AdviceLabTest extends SharedClusterTests {
         cluster.awaitProblem(standby, "node-unreachable", leader, "port 9430");
 
         cluster.awaitNotReady(standby, standby, "address-unchecked", "port 9430");
+        cluster.awaitProblem(leader, "report-missing", standby);
 
         assertThat(cluster.mfsha(standby, "status").output()).doesNotContain("mfsha leave", "without an agent");
         assertThat(cluster.mfsha(leader, "status").output()).contains("9430").doesNotContain("address-conflict");
