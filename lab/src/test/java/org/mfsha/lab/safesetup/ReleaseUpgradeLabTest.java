@@ -61,6 +61,7 @@ class ReleaseUpgradeLabTest {
         run(quickStart, quickStart.steps("Create the cluster"));
         hosts.replacePackageFile(PackageFile.built(".deb"));
 
+        Commands.prepare();
         Machine client = hosts.machine("w1");
         client.run("sh", "-c", "mkdir /mnt/other && mfsmount /mnt/other >/dev/null 2>&1");
         workload = new Workload(client.file("/mnt/mfs"), client.file("/mnt/other"), "upgrade", 1, THINK_TIME);
@@ -156,8 +157,8 @@ class ReleaseUpgradeLabTest {
         assertThat(UPGRADE.steps(CHAPTER)).isNotEmpty();
         for (Step step : UPGRADE.steps(CHAPTER)) {
             for (String host : step.command().startsWith("systemctl start") ? names.reversed() : names) {
-                outputs.merge(
-                        host, hosts.machine(host).run("bash", "-c", "cd /root && " + step.command()), String::concat);
+                String output = hosts.machine(host).runDuringOutage("bash", "-c", "cd /root && " + step.command());
+                outputs.merge(host, output, String::concat);
             }
         }
     }
