@@ -94,7 +94,7 @@ class EvictionLabTest extends LockedFilesTests {
         cluster.lab().powerOff("client2");
         cluster.lab().powerOn("client2");
         mounted("client2");
-        cluster.awaitProblem(standby, PROBLEM, "--session");
+        cluster.awaitProblem(standby, PROBLEM, "has another mount", "--session");
         assertThat(cluster.mfsha(standby, "evict", address("client2"), "--yes").output())
                 .contains("sign of life", "--session", "/" + name + "/sqlite");
         String remedy = cluster.leader().problems(PROBLEM).getFirst();
