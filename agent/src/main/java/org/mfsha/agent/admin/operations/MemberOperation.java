@@ -110,6 +110,7 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
         }
         List<Node> after =
                 Stream.concat(Stream.of(node), nodes().stream()).distinct().toList();
+        requireSpaceForMembers(toMemberSet(after)); // The order can change the compressed length.
         return changeMembership(after, node.name(), "the preferred candidate", dryRun, progress);
     }
 
@@ -270,11 +271,15 @@ public final class MemberOperation implements RoutedOperation<Api.MemberChange, 
                 + (dryRun ? "" : ". If it will not be added again, run `mfsha leave` on its host");
     }
 
-    private void requireSpaceInDatagrams(MemberSet enlarged) throws OperationException {
-        if (!PeerCodec.fitsIntoDatagram(enlarged)) {
+    private static void requireSpaceForMembers(MemberSet memberSet) throws OperationException {
+        if (!PeerCodec.fitsIntoDatagram(memberSet)) {
             throw new OperationException("the node names and addresses exceed the size limit of messages "
                     + "between agents: use a shorter name or fewer addresses");
         }
+    }
+
+    private void requireSpaceInDatagrams(MemberSet enlarged) throws OperationException {
+        requireSpaceForMembers(enlarged);
         if (!PeerCodec.fitsIntoDatagram(enlarged, core.view().lineage())) {
             throw new OperationException("the names of the nodes and of the removed former leaders exceed the size"
                     + " limit of messages between agents: use the name of a former leader in `mfsha history` again");
