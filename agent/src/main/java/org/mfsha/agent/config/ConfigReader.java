@@ -183,17 +183,20 @@ public final class ConfigReader {
 
     /** Returns the addresses in {@code VIRTUAL_IP}, skipping invalid ones. Validates no other key. */
     public List<Inet4Address> readVirtualIps(Path file) throws ConfigException {
-        return Stream.of(readPart(file, Key.VIRTUAL_IP).value(Key.VIRTUAL_IP).split(",", -1))
+        return virtualIps(readPart(file, Key.VIRTUAL_IP));
+    }
+
+    private static List<Inet4Address> virtualIps(ConfigSource source) {
+        return Stream.of(source.value(Key.VIRTUAL_IP).split(",", -1))
                 .flatMap(entry -> ValueType.parseIpv4(entry.strip().replaceFirst("/.*", "")).stream())
                 .toList();
     }
 
     /** Returns the endpoints at which mounts reach the master. Needs neither a network nor a valid rest of the file. */
     public List<InetSocketAddress> readClientEndpoints(Path file) throws ConfigException {
-        List<ConfigProblem> ignored = new ArrayList<>();
-        int port = masterPorts(new Settings(file, ConfigParser.parse(file, readText(file), ignored), ignored))
-                .clients();
-        return readVirtualIps(file).stream()
+        Map<Key<?>, ConfigParser.Entry> entries = readEntries(file);
+        int port = masterPorts(new Settings(file, entries, new ArrayList<>())).clients();
+        return virtualIps(validatePart(file, entries, Key.VIRTUAL_IP)).stream()
                 .map(address -> new InetSocketAddress(address, port))
                 .toList();
     }
@@ -221,8 +224,17 @@ public final class ConfigReader {
     }
 
     private static ConfigSource readPart(Path file, Key<?>... keys) throws ConfigException {
+        return validatePart(file, readEntries(file), keys);
+    }
+
+    /** Skips malformed lines. */
+    private static Map<Key<?>, ConfigParser.Entry> readEntries(Path file) throws ConfigException {
+        return ConfigParser.parse(file, readText(file), new ArrayList<>());
+    }
+
+    private static ConfigSource validatePart(Path file, Map<Key<?>, ConfigParser.Entry> entries, Key<?>... keys)
+            throws ConfigException {
         List<ConfigProblem> problems = new ArrayList<>();
-        Map<Key<?>, ConfigParser.Entry> entries = ConfigParser.parse(file, readText(file), new ArrayList<>());
         var settings = new Settings(file, entries, problems);
         settings.validate(List.of(keys));
         if (!problems.isEmpty()) {

@@ -351,10 +351,8 @@ public record RiskRule(Status status, boolean external, boolean strict) {
      * node for a moment after its start or during a takeover, so a problem must confirm the cause.
      */
     private boolean hearsLeader(NodeStatus node) {
-        boolean isBlocked = status.lacksReportOf(node.name())
-                || status.problems().stream()
-                        .anyMatch(problem -> problem.id() == ProblemId.MESSAGES_BLOCKED
-                                && problem.subject().equals(node.name()));
+        boolean isBlocked =
+                status.lacksReportOf(node.name()) || status.hasProblem(ProblemId.MESSAGES_BLOCKED, node.name());
         return external || status.leader().isEmpty() || node.epoch() > 0 || !isBlocked;
     }
 

@@ -47,9 +47,13 @@ public record Status(
 
     /** Returns whether a reachable node may have problems that this status does not list. */
     public boolean lacksReportOf(String name) {
+        return hasProblem(ProblemId.REPORT_MISSING, name);
+    }
+
+    /** Returns whether this status lists a problem of that kind about that subject. */
+    public boolean hasProblem(ProblemId id, String subject) {
         return problems.stream()
-                .anyMatch(problem -> problem.id() == ProblemId.REPORT_MISSING
-                        && problem.subject().equals(name));
+                .anyMatch(problem -> problem.id() == id && problem.subject().equals(subject));
     }
 
     /** Returns a copy with the last takeover replaced. */
