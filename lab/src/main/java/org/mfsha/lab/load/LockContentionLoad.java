@@ -1,10 +1,6 @@
 package org.mfsha.lab.load;
 
-import static org.mfsha.linux.NativeFunction.INT;
-import static org.mfsha.linux.NativeFunction.POINTER;
-
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
@@ -18,9 +14,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import org.mfsha.linux.Errno;
-import org.mfsha.linux.LinuxException;
-import org.mfsha.linux.NativeFunction;
 
 /**
  * Checks mutual exclusion of file locks. Two clients continuously compete for the same flock(2) and fcntl(2) locks with
@@ -30,14 +23,6 @@ public final class LockContentionLoad implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(30);
     private static final long MIN_HOLD_MILLIS = 50;
     private static final long MAX_HOLD_MILLIS = 1500;
-
-    private static final NativeFunction OPEN = NativeFunction.bind("open", INT, POINTER, INT);
-    private static final NativeFunction FLOCK = NativeFunction.bind("flock", INT, INT, INT);
-    private static final int O_RDWR = 2; // From Linux's fcntl.h; the LOCK_ constants are from sys/file.h.
-    private static final int O_CLOEXEC = 0x80000;
-    private static final int LOCK_EX = 2;
-    private static final int LOCK_NB = 4;
-    private static final int LOCK_UN = 8;
 
     private final Client first;
     private final Client second;
@@ -92,22 +77,6 @@ public final class LockContentionLoad implements AutoCloseable {
         boolean lock() throws IOException;
     }
 
-    /**
-     * Calls flock(2), which the JDK does not offer, and returns false if the lock is taken. The lock belongs to the
-     * open file.
-     */
-    static boolean tryFlock(int descriptor) throws IOException {
-        try {
-            FLOCK.call(descriptor, LOCK_EX | LOCK_NB);
-            return true;
-        } catch (LinuxException refused) {
-            if (refused.errno() == Errno.EAGAIN) {
-                return false;
-            }
-            throw refused;
-        }
-    }
-
     /** A client that repeatedly tries to acquire each lock, holds it for a random time, and releases it. */
     private static final class Client extends Load {
         private final String name;
@@ -122,9 +91,8 @@ public final class LockContentionLoad implements AutoCloseable {
                 throws IOException {
             super(mount, barrier, observer);
             this.name = name;
-            int descriptor = (int) OPEN.call(
-                    Arena.ofAuto().allocateFrom(mount.resolve(flock.path).toString()), O_RDWR | O_CLOEXEC);
-            compete(flock, () -> tryFlock(descriptor), () -> FLOCK.call(descriptor, LOCK_UN));
+            var locked = new OpenFile(mount.resolve(flock.path));
+            compete(flock, locked::tryLock, locked::unlock);
             // The JDK uses a POSIX lock (F_SETLK), which belongs to the process and the mount.
             FileChannel file =
                     FileChannel.open(mount.resolve(fcntl.path), StandardOpenOption.READ, StandardOpenOption.WRITE);

@@ -13,7 +13,9 @@ import java.util.HexFormat;
 import java.util.Optional;
 import org.mfsha.lab.ClientTools;
 import org.mfsha.lab.system.Coprocess;
+import org.mfsha.linux.Errno;
 import org.mfsha.linux.FileDescriptor;
+import org.mfsha.linux.LinuxException;
 import org.mfsha.linux.NativeFunction;
 
 /**
@@ -33,6 +35,7 @@ final class OpenFile implements AutoCloseable {
     private static final int O_APPEND = 0x400;
     private static final int O_CLOEXEC = 0x80000;
     private static final int LOCK_EX = 2;
+    private static final int LOCK_NB = 4;
     private static final int LOCK_UN = 8;
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final int AT_EMPTY_PATH = 0x1000;
@@ -158,7 +161,15 @@ final class OpenFile implements AutoCloseable {
 
     /** Returns false if another descriptor has the lock. */
     boolean tryLock() throws IOException {
-        return LockContentionLoad.tryFlock(descriptor.number());
+        try {
+            FLOCK.call(descriptor.number(), LOCK_EX | LOCK_NB);
+            return true;
+        } catch (LinuxException refused) {
+            if (refused.errno() == Errno.EAGAIN) {
+                return false;
+            }
+            throw refused;
+        }
     }
 
     void unlock() throws IOException {

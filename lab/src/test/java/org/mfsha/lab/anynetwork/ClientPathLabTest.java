@@ -49,15 +49,7 @@ final class ClientPathLabTest {
     }
 
     private void filterInput(String host, String rules) throws Exception {
-        filter(host, "input", rules);
-    }
-
-    private void filter(String host, String hook, String rules) throws Exception {
-        assertThat(cluster.on(
-                        host,
-                        "nft",
-                        "table ip fault { chain test { type filter hook " + hook + " priority 0; " + rules + "; }; }"))
-                .isEqualTo(new Commands.Result(0, ""));
+        cluster.filter(host, "input", rules);
     }
 
     private void assertWritable() throws Exception {
@@ -163,7 +155,8 @@ final class ClientPathLabTest {
     void leadershipMovesOnlyOnceIfNoNodeIsReachable() throws Exception {
         for (String node : cluster.candidates()) {
             // Handshakes pass, and the test of a standby cannot find this rule.
-            filter(node, "output", "oifname != lo ip saddr 10.77.0.100 tcp sport 9421 tcp flags & psh == psh drop");
+            cluster.filter(
+                    node, "output", "oifname != lo ip saddr 10.77.0.100 tcp sport 9421 tcp flags & psh == psh drop");
         }
 
         cluster.awaitDegradation("m2", "m2", "virtual-ip-unreachable", "10.77.0.100:9421");
@@ -211,7 +204,7 @@ final class ClientPathLabTest {
 
     @Test
     void faultOnTheStandbyDoesNotRemoveALeaderThatServes() throws Exception {
-        filter("m2", "output", "oifname != lo tcp dport 9420 drop");
+        cluster.filter("m2", "output", "oifname != lo tcp dport 9420 drop");
 
         cluster.awaitProblem("m1", "leader-probe-blocked", "w1");
 

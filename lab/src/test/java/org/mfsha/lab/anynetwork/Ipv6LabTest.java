@@ -51,13 +51,7 @@ class Ipv6LabTest extends SharedClusterTests {
     void standbyStaysHotOverIpv6AndWitnessCanRequestSwitchover() throws Exception {
         long fault = System.nanoTime();
         String address = cluster.lab().host(leader).address();
-        assertThat(cluster.on(
-                                standby,
-                                "nft",
-                                "add table ip fault; add chain ip fault in { type filter hook "
-                                        + "input priority 0; }; add rule ip fault in ip saddr " + address + " drop")
-                        .exit())
-                .isZero();
+        cluster.filter(standby, "input", "ip saddr " + address + " drop");
         cluster.awaitProblem(standby, "link-failed", leader, address);
         workload.awaitProgress();
 

@@ -206,12 +206,7 @@ class LostChunkCommandsLabTest {
 
     /** Adds a rule for the outgoing packets of a host. {@link Cluster#restoreSteadyState} removes it. */
     private static void addRule(Cluster cluster, String host, String rule) throws Exception {
-        Commands.Result result = cluster.on(
-                host,
-                "nft",
-                "add table ip fault; add chain ip fault out { type filter hook postrouting priority 0; };"
-                        + " add rule ip fault out " + rule);
-        assertThat(result.exit()).as(result.output()).isZero();
+        cluster.filter(host, "postrouting", rule);
     }
 
     /** The other candidate still reaches the port, because it would otherwise soon cause a switchover. */

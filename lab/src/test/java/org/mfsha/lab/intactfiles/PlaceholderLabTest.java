@@ -299,9 +299,7 @@ class PlaceholderLabTest {
             Files.writeString(lab.mount("client1").resolve("file"), "data");
             cluster.awaitPlaceholders(2);
             String next = cluster.otherCandidate(cluster.leader().node());
-            String rule = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                    + " add rule ip fault in iif lo tcp dport 9420 drop";
-            assertThat(cluster.on(next, "nft", rule).exit()).isZero();
+            cluster.filter(next, "input", "iif lo tcp dport 9420 drop");
 
             lab.switchover(Optional.of(next));
 

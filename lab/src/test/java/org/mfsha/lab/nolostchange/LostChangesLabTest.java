@@ -156,9 +156,7 @@ class LostChangesLabTest {
      * would remove this rule.
      */
     private void blockReplication(String host) throws IOException, InterruptedException {
-        String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
-                + " add rule ip fault cut oifname != \"lo\" tcp sport 9419 drop";
-        assertThat(cluster.on(host, "nft", rules)).returns(0, Commands.Result::exit);
+        cluster.filterFirst(host, "output", "oifname != \"lo\" tcp sport 9419 drop");
     }
 
     private List<Completion> operations(long fromNanos, long toNanos) {

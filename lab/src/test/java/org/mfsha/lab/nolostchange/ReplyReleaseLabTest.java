@@ -362,12 +362,8 @@ class ReplyReleaseLabTest extends SharedClusterTests {
      * lease and the acknowledgements use datagrams, which still pass.
      */
     private void cutReplication() throws IOException, InterruptedException {
-        run(
-                standby,
-                "nft",
-                "add table ip fault; add chain ip fault cut { type filter hook input priority -500; };"
-                        + " add rule ip fault cut iifname != lo tcp sport { "
-                        + cluster.lab().spec().ports().metaloggers() + ", " + AGENT_PORT + " } drop");
+        String ports = cluster.lab().spec().ports().metaloggers() + ", " + AGENT_PORT;
+        cluster.filterFirst(standby, "input", "iifname != lo tcp sport { " + ports + " } drop");
     }
 
     private void restoreReplication() throws IOException, InterruptedException {

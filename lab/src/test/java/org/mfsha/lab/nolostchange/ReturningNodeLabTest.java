@@ -107,10 +107,8 @@ class ReturningNodeLabTest extends SharedClusterTests {
      */
     private void blockReplicationTo(String standby) {
         try {
-            String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
-                    + " add rule ip fault cut ip daddr "
-                    + cluster.lab().host(standby).address() + " tcp sport 9419 drop";
-            assertThat(cluster.on(leader, "nft", rules)).returns(0, result -> result.exit());
+            cluster.filterFirst(
+                    leader, "output", "ip daddr " + cluster.lab().host(standby).address() + " tcp sport 9419 drop");
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         } catch (InterruptedException e) {

@@ -113,9 +113,7 @@ class LeaderFaultLabTest extends WorkloadTests {
     void defendsVirtualIpAgainstArpAnnouncementFromUnknownHost() throws Exception {
         // A reset from that host could discard the grant of a chunk lock, which would then block a writer
         // for two minutes (docs/reference/moosefs-defects.md, "Interrupted operations").
-        String dropTcp = "add table ip fault; add chain ip fault tcp_in { type filter hook input priority -500; };"
-                + " add rule ip fault tcp_in ip daddr " + Cluster.VIRTUAL_IP + " meta l4proto tcp drop";
-        assertThat(cluster.on("client2", "nft", dropTcp)).returns(0, result -> result.exit());
+        cluster.filterFirst("client2", "input", "ip daddr " + Cluster.VIRTUAL_IP + " meta l4proto tcp drop");
         long fault = System.nanoTime();
         claimVirtualIp("client2");
         try {

@@ -49,9 +49,7 @@ class AdviceLabTest extends SharedClusterTests {
 
     @Test
     void standbyWhoseAgentPortIsBlockedDoesNotBlameTheLeader() throws Exception {
-        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                + " add rule ip fault in meta l4proto { tcp, udp } th dport 9430 drop";
-        assertThat(cluster.on(standby, "nft", rules).exit()).isZero();
+        cluster.filter(standby, "input", "meta l4proto { tcp, udp } th dport 9430 drop");
         cluster.awaitProblem(standby, "node-unreachable", leader, "port 9430");
 
         cluster.awaitNotReady(standby, standby, "address-unchecked", "port 9430");
@@ -63,9 +61,7 @@ class AdviceLabTest extends SharedClusterTests {
 
     @Test
     void nodeThatReceivesNoDatagramsIsOneProblemAndDoesNotCountAsAVoter() throws Exception {
-        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                + " add rule ip fault in udp dport 9430 drop";
-        assertThat(cluster.on(WITNESS, "nft", rules).exit()).isZero();
+        cluster.filter(WITNESS, "input", "udp dport 9430 drop");
 
         cluster.awaitProblem(leader, "messages-blocked", WITNESS, "UDP");
 
@@ -200,9 +196,7 @@ class AdviceLabTest extends SharedClusterTests {
             String removed = other.otherCandidate(serving);
             other.stopAgent(removed);
             assertThat(other.mfsha(serving, "member", "remove", removed)).returns(0, Commands.Result::exit);
-            String rule = "udp dport 9430 drop";
-            String firewall = "table ip fault { chain in { type filter hook input priority 0; " + rule + "; }; }";
-            assertThat(other.on(removed, "nft", firewall)).returns(0, Commands.Result::exit);
+            other.filter(removed, "input", "udp dport 9430 drop");
             other.lab().start(removed);
 
             Advice advice = Advice.forNode(other, removed, removed, "address-conflict");

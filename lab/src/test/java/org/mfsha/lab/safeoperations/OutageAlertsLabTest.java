@@ -180,9 +180,7 @@ final class OutageAlertsLabTest extends SharedClusterTests {
     }
 
     private void drop(String node, String hook, String match) throws Exception {
-        String table =
-                "table ip fault { chain test { type filter hook " + hook + " priority 0; " + match + " drop; }; }";
-        assertThat(cluster.on(node, "nft", table)).isEqualTo(new Commands.Result(0, ""));
+        cluster.filter(node, hook, match + " drop");
     }
 
     /** @param repair repairs what {@link Cluster#restoreSteadyState} does not */

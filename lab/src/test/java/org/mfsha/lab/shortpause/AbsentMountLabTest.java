@@ -153,9 +153,7 @@ class AbsentMountLabTest extends RecoveryTests {
         awaitRecovery();
         try (FileChannel file = FileChannel.open(first.resolve("connected"), CREATE, APPEND)) {
             append(file, "0").force(true);
-            String rules = "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
-                    + " add rule ip fault in tcp sport 9421 @ih,0,32 703 counter"; // FLENG_HAS_CHANGED
-            assertThat(cluster.on("client1", "nft", rules).exit()).isZero();
+            cluster.filterFirst("client1", "input", "tcp sport 9421 @ih,0,32 703 counter"); // FLENG_HAS_CHANGED
 
             cluster.lab().switchover(Optional.empty());
 

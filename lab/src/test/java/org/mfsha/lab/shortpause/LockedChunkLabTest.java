@@ -172,9 +172,7 @@ class LockedChunkLabTest extends TwoMountsTests {
     }
 
     private void dropCommandsToChunkservers() throws Exception {
-        String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
-                + " add rule ip fault cut tcp sport 9420 drop";
-        assertThat(cluster.on(leader, "nft", rules)).returns(0, result -> result.exit());
+        cluster.filterFirst(leader, "output", "tcp sport 9420 drop");
     }
 
     private static FileChannel write(FileChannel file) throws IOException {

@@ -99,8 +99,6 @@ abstract class LockedFilesTests extends SharedClusterTests {
     }
 
     void dropOutput(String host, String match) throws Exception {
-        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                + " add rule ip fault out " + match + " counter drop";
-        assertThat(cluster.on(host, "nft", rules).exit()).isZero();
+        cluster.filter(host, "output", match + " counter drop");
     }
 }

@@ -28,11 +28,7 @@ class LostChunkserverLabTest extends TwoMountsTests {
         // The agents must keep watching a host whose agent has been stopped for longer than their 30 s.
         Thread.sleep(Duration.ofSeconds(30));
         // Synchronous replication can hold the master's messages in the same way.
-        cluster.on(
-                standby,
-                "nft",
-                "add table ip fault; add chain ip fault in { type filter hook input priority 0; };"
-                        + " add rule ip fault in tcp sport 9420 drop");
+        cluster.filter(standby, "input", "tcp sport 9420 drop");
         Await.until(
                 "the master's fourth retransmission",
                 Cluster.TIMEOUT,

@@ -103,11 +103,12 @@ class RecoveryLabTest extends RecoveryTests {
     /** Makes client2 wait for a POSIX lock, and returns when its request has arrived on the leader's host. */
     private Future<Commands.Result> startLockWaiter(String file) throws Exception {
         // A waiting request has no changelog entry, so count the packets: CLTOMA_FUSE_POSIX_LOCK with CMD_SET.
-        String rules = "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
-                + " add rule ip fault in ip saddr "
-                + cluster.lab().host("client2").address()
-                + " tcp dport 9421 @ih,0,32 494 @ih,256,8 1 counter";
-        assertThat(cluster.on(leader, "nft", rules)).isEqualTo(new Commands.Result(0, ""));
+        cluster.filterFirst(
+                leader,
+                "input",
+                "ip saddr "
+                        + cluster.lab().host("client2").address()
+                        + " tcp dport 9421 @ih,0,32 494 @ih,256,8 1 counter");
         Future<Commands.Result> waiter = shell(
                 "client2",
                 second,
@@ -371,10 +372,7 @@ class RecoveryLabTest extends RecoveryTests {
     @Tag("moosefs")
     void completesCreateWithLostReplyButFailsSameCreateByAnotherClient() throws Exception {
         awaitRecovery();
-        String dropCreateReplies =
-                "add table ip fault; add chain ip fault in { type filter hook input priority -500; };"
-                        + " add rule ip fault in tcp sport 9421 @ih,0,32 483 drop";
-        assertThat(cluster.on("client1", "nft", dropCreateReplies).exit()).isZero();
+        cluster.filterFirst("client1", "input", "tcp sport 9421 @ih,0,32 483 drop");
         Future<Commands.Result> creator = shell("client1", first, "set -C; echo mine >exclusive");
         Await.until(
                 "the file to be visible on client2", Cluster.TIMEOUT, () -> Files.exists(second.resolve("exclusive")));

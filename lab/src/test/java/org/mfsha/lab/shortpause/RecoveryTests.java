@@ -1,7 +1,5 @@
 package org.mfsha.lab.shortpause;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -57,9 +55,7 @@ abstract class RecoveryTests extends TwoMountsTests {
     }
 
     void dropOutput(String host, String match) throws Exception {
-        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                + " add rule ip fault out " + match + " counter drop";
-        assertThat(cluster.on(host, "nft", rules).exit()).isZero();
+        cluster.filter(host, "output", match + " counter drop");
     }
 
     void revertFault(String host) throws Exception {
