@@ -217,7 +217,8 @@ public final class TrialRunner extends Experiment {
                         "--seed=" + seed,
                         "--only=" + faults,
                         "--minutes=" + minutes,
-                        "--plain=" + plain);
+                        "--plain=" + plain,
+                        "--slow"); // Without a value, no activity is slowed. The seed would otherwise choose some.
         JsonFields summary = JsonFields.of(Json.parseObject(Files.readString(directory.resolve("summary.json"))));
         if (!summary.texts("broken").isEmpty()) {
             return Result.failed("the faults could not be completed: " + summary.texts("broken"));
