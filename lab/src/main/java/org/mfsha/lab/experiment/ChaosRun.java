@@ -120,8 +120,8 @@ final class ChaosRun implements AutoCloseable {
                 round.faults().stream().map(planned -> planned.kind().label()).toList();
         try (var descriptors = new OpenDescriptors(lab.mount("client1"), lab.mount("client2"), "open-" + number)) {
             descriptors.start(1, DESCRIPTOR_INTERVAL);
-            Optional<LockedService> locked =
-                    LockedService.start(topology, round.faults().getFirst().kind().role, number);
+            List<LockedService> locked =
+                    new ArrayList<>(LockedService.start(topology, round.groups().getFirst(), number + "-first"));
             Optional<Departure> departure = round.faults().getFirst().kind().departure();
             Optional<MovingService> service = departure.isPresent()
                     ? Optional.of(new MovingService(topology, departure.get(), number))
@@ -133,6 +133,9 @@ final class ChaosRun implements AutoCloseable {
             Set<String> killed = new HashSet<>();
             for (List<PlannedFault> faults : round.groups()) {
                 Topology current = injected.isEmpty() ? topology : awaitSteadyState();
+                if (!injected.isEmpty()) {
+                    locked.addAll(LockedService.start(current, faults, number + "-next"));
+                }
                 description.add(describe(faults, current));
                 killed.addAll(killedHosts(faults, current));
                 // Only the first fault leaves outdated copies. A second write could hide the loss of the first.
@@ -142,8 +145,10 @@ final class ChaosRun implements AutoCloseable {
                         observer.overwriteIdleImages();
                     }
                     // In the other rounds, the node must release its locks itself.
-                    if (locked.isPresent() && number % 2 == 1) {
-                        locked.get().evictIfOff();
+                    if (number % 2 == 1) {
+                        for (LockedService each : locked) {
+                            each.evictIfOff();
+                        }
                     }
                 };
                 injected.addAll(new FaultInjector(current, whileActive).run(faults));
@@ -185,8 +190,8 @@ final class ChaosRun implements AutoCloseable {
             if (!observation.refusals().isEmpty()) {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
             }
-            if (locked.isPresent()) {
-                violations.addAll(locked.get().verifyAndStop());
+            for (LockedService each : locked) {
+                violations.addAll(each.verifyAndStop());
             }
             descriptors
                     .verify()

@@ -4,19 +4,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.mfsha.lab.Host;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LockingService;
+import org.mfsha.lab.experiment.Schedule.PlannedFault;
 import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.system.Await;
 import org.mfsha.lab.system.Commands;
 import org.mfsha.lab.system.Mounts;
 
 /**
- * Runs a service with a lock on the node that a round's fault hits, while a second instance on a client keeps trying to
+ * Runs a service with a lock on a node that a fault hits, while a second instance on a client keeps trying to
  * start. The second one must start if the node has lost power, and must not while the first one runs. Not thread-safe.
  */
 final class LockedService {
@@ -34,12 +37,12 @@ final class LockedService {
     private final LockingService.Running first;
     private final LockingService.Running second;
 
-    private LockedService(Lab lab, Host node, int number) throws IOException, InterruptedException, TimeoutException {
+    private LockedService(Lab lab, Host node, String name) throws IOException, InterruptedException, TimeoutException {
         this.lab = lab;
         this.node = node;
         this.bootId = node.bootId();
         this.mount = lab.mountTemporarily(node.name()).path();
-        Path directory = Files.createDirectory(mount.resolve("locked-service-" + number));
+        Path directory = Files.createDirectory(mount.resolve("locked-service-" + name));
         this.first = LockingService.FLOCK.tryStart(node, directory).orElseThrow();
         LockingService.awaitRecorded(node, mount);
         Host client = lab.host("client2");
@@ -51,17 +54,24 @@ final class LockedService {
     }
 
     /**
-     * Starts both instances, and returns when the fault is due.
+     * Starts a service for each node that one of the faults hits, and returns when the faults are due.
      *
-     * @param number differs from that of every earlier service
-     * @return empty if the host with that role has no agent
+     * @param name differs from that of every earlier call
      */
-    static Optional<LockedService> start(Topology topology, Topology.Role role, int number)
+    static List<LockedService> start(Topology topology, List<PlannedFault> faults, String name)
             throws IOException, InterruptedException, TimeoutException {
         Lab lab = topology.lab();
-        return !lab.spec().bare() && topology.host(role).hasAgent()
-                ? Optional.of(new LockedService(lab, topology.host(role), number))
-                : Optional.empty();
+        if (lab.spec().bare()) {
+            return List.of();
+        }
+        Map<String, LockedService> services = new LinkedHashMap<>();
+        for (PlannedFault planned : faults) {
+            Host node = topology.host(planned.kind().role);
+            if (node.hasAgent() && !services.containsKey(node.name())) {
+                services.put(node.name(), new LockedService(lab, node, name + "-" + node.name()));
+            }
+        }
+        return List.copyOf(services.values());
     }
 
     /** If the node is off, repeats {@code mfsha evict} in the background until it succeeds or the node is back. */
