@@ -271,7 +271,7 @@ class PackageLabTest {
                 () -> unitProperty(witness, "ActiveState").equals("active")
                         && !unitProperty(witness, "MainPID").equals(agentPid));
         assertThat(witness.run("journalctl", "--unit=mfsha")).contains("Watchdog timeout");
-        witness.run("rm", "-r", dropInDirectory);
+        witness.run("rm", dropInDirectory + "/test.conf");
         witness.run("systemctl", "daemon-reload");
         witness.run("systemctl", "restart", "mfsha");
     }
