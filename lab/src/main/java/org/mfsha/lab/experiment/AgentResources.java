@@ -9,6 +9,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
@@ -29,8 +30,13 @@ import org.mfsha.lab.system.HostProcess;
 record AgentResources(long pid, Map<Kind, Long> amounts) {
     /** A resource, with the growth that is not yet a leak. One leaked thread or file per takeover exceeds it. */
     enum Kind {
-        /** The resident memory also has garbage, and code that is compiled late. */
-        RESIDENT_KIB(4096),
+        /**
+         * All resident memory. It also has garbage, which varies by 10 MiB, and compiled code. The JVM compiles a
+         * method after about 200 calls, so the code of a takeover is still being compiled at the end of the test.
+         */
+        RESIDENT_KIB(16_384),
+        /** The resident memory outside the Java heap and the compiled code, such as stacks and native buffers. */
+        NATIVE_KIB(2048),
         /** The objects that survive a full garbage collection, without the {@link #EXPECTED_ROWS}. */
         LIVE_HEAP_KIB(256),
         /** Includes virtual threads. */
@@ -59,6 +65,12 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
     private static final Pattern HISTOGRAM_ROW =
             Pattern.compile("(?m)^ *\\d+: +(?<objects>\\d+) +(?<bytes>\\d+) +(?<class>\\S+)");
 
+    private static final Pattern HEAP_ADDRESS = Pattern.compile("0x(\\p{XDigit}+)");
+
+    /** Matches a mapping in /proc/PID/smaps, up to its resident size (proc_pid_smaps(5)). */
+    private static final Pattern MAPPING =
+            Pattern.compile("(?ms)^(?<start>\\p{XDigit}+)-\\p{XDigit}+ (?<permissions>\\S+) .*?^Rss: +(?<kib>\\d+) kB");
+
     /** The least number of measurements that {@link #growth} accepts. */
     static final int MIN_MEASUREMENTS = 4;
 
@@ -72,6 +84,8 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         Map<Kind, Long> amounts = new TreeMap<>();
         amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(jcmd(pid, "GC.class_histogram")));
         amounts.put(Kind.RESIDENT_KIB, agents.getFirst().residentKib());
+        String heap = jcmd(pid, "GC.heap_info");
+        amounts.put(Kind.NATIVE_KIB, nativeKib(Files.readString(Path.of("/proc/" + pid + "/smaps")), heap));
         amounts.put(Kind.THREADS, threads(pid, host.var("threads.txt")));
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
             amounts.put(Kind.DESCRIPTORS, descriptors.count());
@@ -132,6 +146,31 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
             throw new IllegalArgumentException("jcmd has printed no histogram: " + histogram);
         }
         return bytes / 1024;
+    }
+
+    /**
+     * Adds up the mappings in smaps, except for the Java heap and the compiled code, which is writable and executable.
+     *
+     * @param heapInfo the output of jcmd's {@code GC.heap_info}, which has the limits of each generation
+     */
+    static long nativeKib(String smaps, String heapInfo) {
+        LongSummaryStatistics heap = HEAP_ADDRESS
+                .matcher(heapInfo)
+                .results()
+                .mapToLong(address -> Long.parseLong(address.group(1), 16))
+                .summaryStatistics();
+        if (heap.getCount() == 0) {
+            throw new IllegalArgumentException("jcmd has printed no addresses of the heap: " + heapInfo);
+        }
+        long kib = 0;
+        for (MatchResult mapping : MAPPING.matcher(smaps).results().toList()) {
+            long start = Long.parseUnsignedLong(mapping.group("start"), 16);
+            boolean isHeap = start >= heap.getMin() && start < heap.getMax();
+            if (!isHeap && !mapping.group("permissions").startsWith("rwx")) {
+                kib += Long.parseLong(mapping.group("kib"));
+            }
+        }
+        return kib;
     }
 
     /** Each thread of a dump starts with a line such as {@code #23 "name" virtual}. */

@@ -25,6 +25,7 @@ import org.mfsha.lab.experiment.Violation.Rule;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.ModelWorkload.Report;
+import org.mfsha.lab.system.Commands;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -95,7 +96,7 @@ public final class Soak extends Experiment {
     private void run(Lab lab, TakeoverLog log) throws IOException, InterruptedException, TimeoutException {
         var random = new SplittableRandom(seed);
         var jobs = new JobRecorder();
-        letEachCandidateLead(lab);
+        warmUp(lab);
         try (var clients =
                 new ModelWorkload(lab, List.of("client1", "client2"), "clients", FILES, random.nextLong(), jobs)) {
             for (int number = 1; number <= takeovers; number++) {
@@ -114,9 +115,14 @@ public final class Soak extends Experiment {
         }
     }
 
-    /** The first leadership loads several MiB of code, which would count as growth if it came late in the run. */
-    private static void letEachCandidateLead(Lab lab) throws IOException, InterruptedException, TimeoutException {
+    /**
+     * Lets each candidate verify its replica and lead. The first time, both load several MiB of code and create a few
+     * files, which would count as growth if it came late in the run. An agent verifies by itself after ten minutes.
+     */
+    private static void warmUp(Lab lab) throws IOException, InterruptedException, TimeoutException {
         for (Host candidate : lab.hosts(HostKind.CANDIDATE).reversed()) {
+            Topology.awaitSteadyState(lab, TIMEOUT);
+            Commands.run(candidate.namespace().inside(lab.mfshaCommand(candidate, List.of("verify"))));
             causeTakeover(lab, Fault.step("switchover", _ -> lab.switchover(Optional.of(candidate.name()))));
         }
     }

@@ -41,6 +41,27 @@ final class AgentResourcesTest {
     }
 
     @Test
+    void nativeMemoryOmitsTheHeapAndTheCompiledCode() {
+        String smaps = """
+                ee000000-ef1ab000 rw-p 00000000 00:00 0
+                Rss:               17000 kB
+                100000000-100001000 rw-p 00000000 00:00 0
+                Size:                  4 kB
+                Rss:                   4 kB
+                7f0000000000-7f0001000000 rwxp 00000000 00:00 0
+                Rss:               10000 kB
+                ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0    [vsyscall]
+                Rss:                   1 kB
+                """;
+        String heap = """
+                DefNew   total 3072K, used 1048K [0x00000000ee000000, 0x00000000ee400000, 0x00000000ee400000)
+                Tenured  total 13996K, used 12981K [0x00000000ee400000, 0x00000000ef1ab000, 0x0000000100000000)
+                """;
+
+        assertThat(AgentResources.nativeKib(smaps, heap)).isEqualTo(4 + 1);
+    }
+
+    @Test
     void restartOfTheAgentFailsTheTest() {
         List<AgentResources> series = LongStream.of(1, 1, 2, 2)
                 .mapToObj(pid -> new AgentResources(pid, Map.of()))
