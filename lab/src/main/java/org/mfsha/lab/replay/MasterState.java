@@ -47,7 +47,7 @@ final class MasterState {
                 if (!path.equals(mount.path())) {
                     facts.add(mount.path().relativize(path) + " " + attributes(path));
                 }
-                // A command line of the lab cannot contain a line feed.
+                // A line feed in a path would break up the records of the tools' output.
                 if ((Files.isRegularFile(path) || Files.isDirectory(path))
                         && !path.toString().contains("\n")) {
                     objects.add(path.toString());

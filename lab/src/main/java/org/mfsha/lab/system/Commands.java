@@ -8,12 +8,15 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Runs external commands through a helper process (see {@code HelperShell}). Thread-safe; commands run one at a time.
+ * Runs external commands through a helper process (see {@code HelperShell}).
+ *
+ * <p>Thread-safe. Commands run one at a time, except with {@link #runConcurrently}.
  */
 public final class Commands {
     private static final String TIMEOUT_SECONDS = "120";
@@ -58,7 +61,7 @@ public final class Commands {
         withTimeout.addAll(command);
         Path output = Files.createTempFile("mfsha-lab", ".out");
         try {
-            String target = HelperShell.quoted(List.of(output.toString()));
+            String target = HelperShell.quoted(output);
             String exit = HelperShell.instance()
                     .evaluate(HelperShell.quoted(withTimeout) + " </dev/null >" + target + " 2>&1; echo $?");
             if (Integer.parseInt(exit) == TIMED_OUT) {
@@ -73,6 +76,41 @@ public final class Commands {
     }
 
     /**
+     * Runs a command that may take long, while other threads can run theirs. Returns when the command and its children
+     * have closed their output.
+     *
+     * @param timeout the time after which the command is terminated, which gives the exit status 124
+     * @param input the text for the command's standard input
+     */
+    public static Result runConcurrently(Duration timeout, String input, List<String> command) throws IOException {
+        Path directory = Files.createTempDirectory("mfsha-lab");
+        Path stdin = directory.resolve("stdin");
+        Path pipe = directory.resolve("output");
+        Path exit = directory.resolve("exit");
+        try {
+            Files.writeString(stdin, input);
+            String job = "{ timeout %d %s <%s 2>&1; echo $? >%s; } >%s"
+                    .formatted(
+                            timeout.toSeconds(),
+                            HelperShell.quoted(command),
+                            HelperShell.quoted(stdin),
+                            HelperShell.quoted(exit),
+                            HelperShell.quoted(pipe));
+            String started = HelperShell.instance()
+                    .evaluate("mkfifo " + HelperShell.quoted(pipe) + " && { " + job + " & }; echo $?");
+            if (!started.equals("0")) {
+                throw new IOException("could not create the named pipe " + pipe);
+            }
+            String output = new String(Files.readAllBytes(pipe), StandardCharsets.UTF_8);
+            return new Result(Integer.parseInt(Files.readString(exit).strip()), output.strip());
+        } finally {
+            for (Path path : List.of(stdin, pipe, exit, directory)) {
+                Files.deleteIfExists(path);
+            }
+        }
+    }
+
+    /**
      * Starts a long-running program in the background. It runs in its own session, so it survives this process and its
      * terminal.
      *
@@ -80,7 +118,7 @@ public final class Commands {
      * @return the process id
      */
     public static long start(List<String> command, Path log) throws IOException {
-        String target = HelperShell.quoted(List.of(log.toString()));
+        String target = HelperShell.quoted(log);
         // Create the log file first, so that it exists on return. The process opens it slightly later.
         return Long.parseLong(HelperShell.instance()
                 .evaluate(": >>" + target + "; setsid " + HelperShell.quoted(command) + " </dev/null >>" + target
@@ -116,9 +154,6 @@ public final class Commands {
 
         /** Evaluates a shell command that prints exactly one line, and returns that line. */
         synchronized String evaluate(String line) throws IOException {
-            if (line.indexOf('\n') >= 0) {
-                throw new IOException("a command must not contain a line feed: " + line);
-            }
             requests.write(line + "\n");
             requests.flush();
             String reply = replies.readLine();
@@ -128,10 +163,14 @@ public final class Commands {
             return reply;
         }
 
-        /** Quotes the words so that the shell interprets them literally. */
+        static String quoted(Path file) {
+            return quoted(List.of(file.toString()));
+        }
+
+        /** Quotes the words so that the shell interprets them literally. The result has no line feed. */
         static String quoted(List<String> words) {
             return words.stream()
-                    .map(word -> "'" + word.replace("'", "'\\''") + "'")
+                    .map(word -> "'" + word.replace("'", "'\\''").replace("\n", "'$'\\n''") + "'")
                     .collect(Collectors.joining(" "));
         }
 

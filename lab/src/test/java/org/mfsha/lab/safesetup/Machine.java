@@ -1,7 +1,6 @@
 package org.mfsha.lab.safesetup;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,29 +139,10 @@ final class Machine implements AutoCloseable {
     /** Like {@link #runWithInput}, but terminates the command after the given timeout. */
     Commands.Result execute(Duration timeout, String input, List<String> command)
             throws IOException, InterruptedException {
-        List<String> all = new ArrayList<>(List.of("timeout", Long.toString(timeout.toSeconds())));
-        all.addAll(inside(command));
-        Process process = new ProcessBuilder(all).redirectErrorStream(true).start();
-        try (OutputStream stdin = process.getOutputStream()) {
-            stdin.write(input.getBytes(StandardCharsets.UTF_8)); // Fits in the pipe buffer, so it cannot block.
-        }
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Commands.Result(process.waitFor(), output.strip());
-    }
-
-    /**
-     * Like {@link #run}, for a test that has files open on a mount without a master. A child of this process would
-     * close them, and wait for that mount. No argument may contain a line feed; see {@link Commands}.
-     */
-    String runDuringOutage(String... command) throws IOException, InterruptedException {
-        return Commands.run(inside(List.of(command)));
-    }
-
-    private List<String> inside(List<String> command) {
         List<String> all = new ArrayList<>(List.of("nsenter", "--target", initPid, "--all", "--root", "--wd"));
         all.addAll(List.of("env", "-i", "HOME=/root", "LC_ALL=C", "PATH=/usr/sbin:/usr/bin:/sbin:/bin"));
         all.addAll(command);
-        return all;
+        return Commands.runConcurrently(timeout, input, all);
     }
 
     /** Returns the path under which a file of the machine is accessible from the host. */

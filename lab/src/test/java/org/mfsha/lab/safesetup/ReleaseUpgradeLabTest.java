@@ -157,7 +157,7 @@ class ReleaseUpgradeLabTest {
         assertThat(UPGRADE.steps(CHAPTER)).isNotEmpty();
         for (Step step : UPGRADE.steps(CHAPTER)) {
             for (String host : step.command().startsWith("systemctl start") ? names.reversed() : names) {
-                String output = hosts.machine(host).runDuringOutage("bash", "-c", "cd /root && " + step.command());
+                String output = hosts.machine(host).run("bash", "-c", "cd /root && " + step.command());
                 outputs.merge(host, output, String::concat);
             }
         }
