@@ -192,11 +192,11 @@ class InFlightWritesLabTest extends LostReplyTests {
         RecoveryWait.awaitSteadyState(cluster.lab(), Cluster.TIMEOUT);
         Path path = Files.writeString(first.resolve("read"), "old");
         Object inode = Files.getAttribute(path, "unix:ino");
-        filter("client1", "output", "tcp dport 9421 @ih,0,32 436 drop"); // WRITE_CHUNK_END
+        cluster.filterFirst("client1", "output", "tcp dport 9421 @ih,0,32 436 drop"); // WRITE_CHUNK_END
         Future<?> writer =
                 inBackground(() -> Files.writeString(path, "new", StandardOpenOption.WRITE, StandardOpenOption.SYNC));
         Await.until("the mount to lock the chunk", Cluster.TIMEOUT, () -> holdsLock(inode));
-        filter("client1", "output", "tcp dport 9421 drop");
+        cluster.filterFirst("client1", "output", "tcp dport 9421 drop");
         assertThat(cluster.on("client2", "mfsmakesnapshot", second + "/read", second + "/read-copy")
                         .exit())
                 .isZero();

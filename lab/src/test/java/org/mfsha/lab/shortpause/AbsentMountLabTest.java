@@ -132,7 +132,7 @@ class AbsentMountLabTest extends RecoveryTests {
             Thread.sleep(Duration.ofSeconds(18));
             assertThat(firstByte(reader)).isEqualTo('o');
             assertThat(reader.size()).isEqualTo(3);
-            dropOutput(
+            cluster.dropOutput(
                     leader,
                     "tcp sport 9421 ip daddr " + cluster.lab().host("client1").address());
             writer.truncate(0);

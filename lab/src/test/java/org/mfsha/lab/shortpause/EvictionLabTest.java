@@ -70,7 +70,7 @@ class EvictionLabTest extends LockedFilesTests {
         assertThat(running.output()).contains("sign of life");
 
         String leaderAddresses = cluster.lab().host(leader).address() + ", " + Cluster.VIRTUAL_IP;
-        dropOutput(standby, "ip daddr { " + leaderAddresses + " }");
+        cluster.dropOutput(standby, "ip daddr { " + leaderAddresses + " }");
         cluster.awaitProblem(leader, PROBLEM, standby);
         assertThat(cluster.mfsha(leader, "evict", standby, "--yes").output()).contains("sign of life", " from ");
 
@@ -80,7 +80,7 @@ class EvictionLabTest extends LockedFilesTests {
     @Test
     void connectedClientThatAnswersNoProbeIsNotEvicted() throws Exception {
         startServices("client2", FLOCK);
-        dropOutput("client2", "ip daddr != " + Cluster.VIRTUAL_IP);
+        cluster.dropOutput("client2", "ip daddr != " + Cluster.VIRTUAL_IP);
 
         Commands.Result result = cluster.mfsha(standby, "evict", address("client2"), "--yes");
 
@@ -114,7 +114,7 @@ class EvictionLabTest extends LockedFilesTests {
         Commands.start(
                 cluster.lab().host(leader).namespace().inside(List.of("sh", "-c", write, image.toString())), log);
         Await.until("the first write", Cluster.TIMEOUT, () -> Files.size(log) > 0);
-        dropOutput(leader, "tcp dport 9422");
+        cluster.dropOutput(leader, "tcp dport 9422");
         Await.until(
                 "a write that holds its chunk lock",
                 Cluster.TIMEOUT,

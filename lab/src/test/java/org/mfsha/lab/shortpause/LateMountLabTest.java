@@ -156,7 +156,7 @@ class LateMountLabTest extends LostReplyTests {
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
             cluster.awaitLeaderAbove(epoch);
             List<String> duringRecovery = connections();
-            filter("client1", "output", "tcp dport 9421 @ih,0,32 492 counter"); // FLOCK
+            cluster.filterFirst("client1", "output", "tcp dport 9421 @ih,0,32 492 counter"); // FLOCK
             Future<Long> read = inBackground(() -> readUnderLock(waiter, 0));
             Await.until(
                     "the lock request",
@@ -254,7 +254,7 @@ class LateMountLabTest extends LostReplyTests {
         Path renamed = newView().resolve("renamed");
         Files.createFile(home.resolve("old"));
 
-        filter("client1", "output", droppedWrites + " drop");
+        cluster.filterFirst("client1", "output", droppedWrites + " drop");
         for (var file : files.entrySet()) {
             boolean isShared = List.of(sharedLogs).contains(file.getKey());
             append(file.getValue(), "1");

@@ -187,12 +187,11 @@ class LockedChunkLabTest extends TwoMountsTests {
      */
     @Test
     void writeCompletesPromptlyWhenChunkCreationIsLostAndAChunkserverCannotBeAsked() throws Exception {
-        String rules = "add table ip fault; add chain ip fault cut { type filter hook output priority -500; };"
-                + " add rule ip fault cut tcp dport 9422 ip daddr "
-                + cluster.lab().host("cs2").address() + " drop";
+        String toChunkserver =
+                "tcp dport 9422 ip daddr " + cluster.lab().host("cs2").address();
         try (FileChannel file =
                 FileChannel.open(first.resolve("unasked"), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            assertThat(cluster.on(standby, "nft", rules).exit()).isZero();
+            cluster.filterFirst(standby, "output", toChunkserver + " drop");
             dropCommandsToChunkservers();
             assertCompletesPromptlyAfterLostReply("WRITE", WRITE_CHUNK_REPLY, "unasked", () -> write(file));
         }

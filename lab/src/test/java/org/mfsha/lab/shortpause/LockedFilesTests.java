@@ -97,8 +97,4 @@ abstract class LockedFilesTests extends SharedClusterTests {
             assertThat(cluster.mfsha(host, "status", "--wait")).returns(0, Commands.Result::exit);
         }
     }
-
-    void dropOutput(String host, String match) throws Exception {
-        cluster.filter(host, "output", match + " counter drop");
-    }
 }

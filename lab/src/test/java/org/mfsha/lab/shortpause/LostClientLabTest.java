@@ -111,12 +111,12 @@ class LostClientLabTest extends RecoveryTests {
             append(absent.getLast(), "0").force(true);
         }
         long writes = countEntries("|WRITE(");
-        dropOutput("client1", "tcp dport 9422");
+        cluster.dropOutput("client1", "tcp dport 9422");
         for (FileChannel log : absent) {
             append(log, "1");
         }
         Await.until("the chunk locks", Cluster.TIMEOUT, () -> countEntries("|WRITE(") >= writes + LOGS);
-        dropOutput("client1", "tcp dport 9421");
+        cluster.dropOutput("client1", "tcp dport 9421");
         cluster.lab().powerOff(leader);
         cluster.awaitLeaderAbove(epoch);
 

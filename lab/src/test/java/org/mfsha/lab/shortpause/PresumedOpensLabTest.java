@@ -93,7 +93,7 @@ class PresumedOpensLabTest extends LostReplyTests {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             List<Path> names = createFiles();
             open(reader, names.subList(0, 1)).getFirst().close();
-            filter(standby, "input", "iifname != lo tcp sport { 9419, 9430 } drop");
+            cluster.filterFirst(standby, "input", "iifname != lo tcp sport { 9419, 9430 } drop");
             Future<List<OpenFile>> opened = inBackground(() -> open(reader, names.subList(1, names.size())));
             try {
                 return opened.get(ATTEMPT_SECONDS, TimeUnit.SECONDS);

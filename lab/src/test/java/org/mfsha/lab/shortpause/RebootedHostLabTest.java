@@ -63,7 +63,7 @@ class RebootedHostLabTest extends LockedFilesTests {
     @Test
     void restartOfTheAgentKeepsTheLocksOfAMountThatIsCutOff() throws Exception {
         startServices(standby, FLOCK);
-        dropOutput(standby, "tcp dport 9421");
+        cluster.dropOutput(standby, "tcp dport 9421");
         cluster.awaitProblem(leader, "absent-mount-holds-locks", standby);
 
         cluster.lab().kill(standby, ProcessSelector.AGENT);

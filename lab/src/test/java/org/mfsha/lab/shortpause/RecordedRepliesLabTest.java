@@ -100,7 +100,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
         add("CREATE(@,taken,", in -> Files.createDirectory(in.resolve("taken")));
         add("UNLINK(@,released)", in -> delete(in.resolve("released")));
         // The competitor must have looked the name up before it exists, or its kernel would refuse the mkdir.
-        filter("client2", "output", "tcp dport 9421 @ih,0,32 418 counter drop");
+        cluster.filterFirst("client2", "output", "tcp dport 9421 @ih,0,32 418 counter drop");
         Future<Path> competitor = inBackground(() -> Files.createDirectory(home.resolve("taken")));
         Await.until(
                 "the competitor's mkdir",
@@ -167,7 +167,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
             assertThat(name).isDirectory();
             changes.put("|UNLINK(" + inode(parent) + ",name)", () -> delete(name));
         }
-        filter(standby, "input", "iifname != lo tcp sport 9419 drop");
+        cluster.filterFirst(standby, "input", "iifname != lo tcp sport 9419 drop");
         for (var change : changes.entrySet()) {
             started.put(change.getKey(), inBackground(change.getValue()));
             Await.until(
@@ -242,7 +242,7 @@ class RecordedRepliesLabTest extends LostReplyTests {
     }
 
     private void refuseConnections() throws Exception {
-        filter("client1", "output", "tcp dport 9421 tcp flags syn reject with tcp reset");
+        cluster.filterFirst("client1", "output", "tcp dport 9421 tcp flags syn reject with tcp reset");
     }
 
     private void assertAllSucceed() throws Exception {

@@ -161,7 +161,7 @@ class RecoveryLabTest extends RecoveryTests {
                 FileChannel idle = FileChannel.open(second.resolve("locked"))) {
             String lockEntry = "|WRITE(" + Files.getAttribute(first.resolve("locked"), "unix:ino") + ",";
             long earlier = countEntries(lockEntry);
-            dropOutput(leader, "tcp sport 9421 @ih,0,32 435"); // The reply to WRITE_CHUNK.
+            cluster.dropOutput(leader, "tcp sport 9421 @ih,0,32 435"); // The reply to WRITE_CHUNK.
             Future<?> write = start(() -> {
                 append(file, CONTENT).force(true);
                 return file;
@@ -201,13 +201,11 @@ class RecoveryLabTest extends RecoveryTests {
     void keepsABufferedAppendWhoseWriteFailsRepeatedly(boolean beforeTakeover) throws Exception {
         awaitRecovery();
         String name = "failing-" + beforeTakeover;
-        String rules = "add table ip fault; add chain ip fault out { type filter hook output priority 0; };"
-                + " add rule ip fault out tcp dport 9422 reject with tcp reset;"
-                + " add rule ip fault out tcp dport 9421 @ih,0,32 436 counter"; // WRITE_CHUNK_END
         try (FileChannel one = FileChannel.open(first.resolve(name), CREATE, APPEND);
                 FileChannel other = FileChannel.open(second.resolve(name), APPEND)) {
             append(one, "0\n").force(true);
-            assertThat(cluster.on("client1", "nft", rules)).isEqualTo(new Commands.Result(0, ""));
+            cluster.filter("client1", "output", "tcp dport 9421 @ih,0,32 436 counter"); // WRITE_CHUNK_END
+            cluster.filter("client1", "output", "tcp dport 9422 reject with tcp reset");
             append(one, "1\n");
             awaitCountedPackets("client1", beforeTakeover ? 9 : 1, "failures of the first append");
             cluster.lab().kill(leader, ProcessSelector.MFSMASTER);
@@ -234,8 +232,8 @@ class RecoveryLabTest extends RecoveryTests {
         awaitRecovery();
         try (FileChannel file = FileChannel.open(first.resolve("unregistered"), CREATE, APPEND)) {
             append(file, "0").force(true);
-            dropOutput("client1", "tcp dport 9421 @ih,0,32 436"); // WRITE_CHUNK_END
-            dropOutput("cs2", "tcp dport 9420 @ih,0,32 109"); // LABELS, which precedes the list of chunks
+            cluster.dropOutput("client1", "tcp dport 9421 @ih,0,32 436"); // WRITE_CHUNK_END
+            cluster.dropOutput("cs2", "tcp dport 9420 @ih,0,32 109"); // LABELS, which precedes the list of chunks
             Future<Boolean> write = start(() -> {
                 append(file, "1").force(true);
                 return true;
@@ -396,7 +394,7 @@ class RecoveryLabTest extends RecoveryTests {
         Files.writeString(second.resolve("cached"), "old");
         try (FileChannel reader = FileChannel.open(first.resolve("cached"))) {
             assertThat(firstByte(reader)).isEqualTo('o');
-            dropOutput("client1", "tcp dport 9421 tcp flags syn");
+            cluster.dropOutput("client1", "tcp dport 9421 tcp flags syn");
             cluster.lab().switchover(Optional.empty());
             cluster.awaitLeaderAbove(epoch);
 

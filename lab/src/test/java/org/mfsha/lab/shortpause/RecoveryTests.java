@@ -54,10 +54,6 @@ abstract class RecoveryTests extends TwoMountsTests {
         return (char) buffer.get(0);
     }
 
-    void dropOutput(String host, String match) throws Exception {
-        cluster.filter(host, "output", match + " counter drop");
-    }
-
     void revertFault(String host) throws Exception {
         cluster.on(host, "nft", "delete", "table", "ip", "fault");
     }

@@ -87,7 +87,7 @@ class ResentRequestsLabTest extends LostReplyTests {
             assertThat(pair.resolve("b")).isSymbolicLink();
         }
         // No acknowledgement reaches the leader, so it holds the replies.
-        filter(standby, "input", "iifname != lo tcp sport 9419 drop");
+        cluster.filterFirst(standby, "input", "iifname != lo tcp sport 9419 drop");
         List<Future<Boolean>> calls = new ArrayList<>();
         cluster.lab().freeze(leader, ProcessSelector.MFSMASTER);
         try {
