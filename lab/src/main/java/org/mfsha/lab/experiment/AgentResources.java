@@ -74,7 +74,7 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
     /** The least number of measurements that {@link #growth} accepts. */
     static final int MIN_MEASUREMENTS = 4;
 
-    /** Measures the agent of a host. This causes a full garbage collection in it. */
+    /** Measures the agent of a host. This makes it collect all garbage, and return free memory to the kernel. */
     static AgentResources of(Lab lab, Host host) throws IOException, InterruptedException {
         List<HostProcess> agents = lab.processes(host.name(), ProcessSelector.AGENT);
         if (agents.size() != 1) {
@@ -84,6 +84,7 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         Map<Kind, Long> amounts = new TreeMap<>();
         amounts.put(Kind.LIVE_HEAP_KIB, liveHeapKib(jcmd(pid, "GC.class_histogram")));
         amounts.put(Kind.RESIDENT_KIB, agents.getFirst().residentKib());
+        jcmd(pid, "System.trim_native_heap"); // malloc keeps what the compiler and the histogram have freed.
         String heap = jcmd(pid, "GC.heap_info");
         amounts.put(Kind.NATIVE_KIB, nativeKib(Files.readString(Path.of("/proc/" + pid + "/smaps")), heap));
         amounts.put(Kind.THREADS, threads(pid, host.var("threads.txt")));

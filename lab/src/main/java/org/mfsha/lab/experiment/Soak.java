@@ -3,6 +3,7 @@ package org.mfsha.lab.experiment;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -120,7 +121,10 @@ public final class Soak extends Experiment {
      * files, which would count as growth if it came late in the run. An agent verifies by itself after ten minutes.
      */
     private static void warmUp(Lab lab) throws IOException, InterruptedException, TimeoutException {
-        for (Host candidate : lab.hosts(HostKind.CANDIDATE).reversed()) {
+        String firstLeader = Topology.awaitSteadyState(lab, TIMEOUT).leader();
+        List<Host> candidates = new ArrayList<>(lab.hosts(HostKind.CANDIDATE));
+        candidates.sort(Comparator.comparing(host -> host.name().equals(firstLeader))); // Only a standby can verify.
+        for (Host candidate : candidates) {
             Topology.awaitSteadyState(lab, TIMEOUT);
             Commands.run(candidate.namespace().inside(lab.mfshaCommand(candidate, List.of("verify"))));
             causeTakeover(lab, Fault.step("switchover", _ -> lab.switchover(Optional.of(candidate.name()))));
