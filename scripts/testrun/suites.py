@@ -46,6 +46,7 @@ SUITES = [
     Suite(
         "safe-setup", "installing, adopting, upgrading and removing mfsha work as the guides describe",
         (
+            "scripts/setup --ssh",
             "scripts/setup --ansible",
             "scripts/setup --packages",
             # The tests that need Debian testing are skipped if it is unavailable.
