@@ -135,7 +135,16 @@ public final class Processes {
                 }
                 throw error;
             }
-            throw e;
+            throw withoutAdvice(e);
         }
+    }
+
+    /**
+     * Removes the JDK's list of possible reasons and solutions, which follows the first line (ProcessImpl_md.c,
+     * JDK 25). It advises to reinstall the JDK even if the host has merely reached its limit of processes.
+     */
+    static IOException withoutAdvice(IOException failure) {
+        List<String> lines = String.valueOf(failure.getMessage()).lines().toList();
+        return lines.size() > 1 ? new IOException(lines.getFirst().strip()) : failure;
     }
 }

@@ -38,6 +38,16 @@ final class ProcessesTest {
                 .isInstanceOf(IOException.class);
     }
 
+    @Test
+    void refusedProcessIsReportedWithoutTheGuessesOfTheJdk() {
+        String reason = "posix_spawn failed, error: 11 (Resource temporarily unavailable)";
+        String advice = " \nPossible reasons:\n  - Spawn helper ran into unexpected internal error\n";
+
+        assertThat(Processes.withoutAdvice(new IOException(reason + advice, new IOException(advice))))
+                .hasMessage(reason)
+                .hasNoCause();
+    }
+
     private List<String> runShortOfDescriptors(String mode) throws Exception {
         Path output = directory.resolve("output");
         Process jvm = new ProcessBuilder(
