@@ -192,7 +192,7 @@ final class ClientPathLabTest {
     void leaderShowsThatTheStandbyCannotReachTheWitness() throws Exception {
         filterInput("m2", "ip saddr 10.77.0.21 drop");
 
-        cluster.awaitProblem("m1", "node-unreachable", "m2", "w1");
+        cluster.awaitProblem("m1", "messages-blocked", "m2", "w1");
     }
 
     @Test
