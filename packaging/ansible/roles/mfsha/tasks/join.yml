@@ -4,6 +4,8 @@
   ansible.builtin.command:
     argv: "{{ ['mfsha', 'invite', '--for'] + mfsha_member_arguments }}"
   delegate_to: "{{ mfsha_source.host }}"
+  # All nodes use the same ssh connection for this task, and Dropbear 2022.83 sometimes closes a concurrent session.
+  throttle: 1
   register: mfsha_invite
   changed_when: false
   failed_when: false  # Reported below, because no_log would hide the reason.
