@@ -240,12 +240,15 @@ final class StatusCollector {
                 .map(NodeStatus::name);
     }
 
+    /** Lists each problem once. For a moment after a takeover, the former leader reports the same as the new one. */
     private List<Problem> detectedProblems(List<NodeStatus> nodes) {
         String self = members.cluster().self().name();
         Stream<Problem> ofPeers = nodes.stream()
                 .filter(node -> node.reachable() && !isSelf(node.name()))
                 .flatMap(peer -> reportedBy(peer).stream());
-        return Stream.concat(ofPeers, newsIn(self, registry.list()).stream()).toList();
+        return Stream.concat(ofPeers, newsIn(self, registry.list()).stream())
+                .distinct()
+                .toList();
     }
 
     /** Adds the problems that follow from the state of the whole cluster. */

@@ -126,6 +126,18 @@ final class ReportsTest {
     }
 
     @Test
+    void problemThatTwoNodesReportIsListedOnce() throws Exception {
+        Problem common = ProblemId.CHUNKSERVER_ADDRESS_MOVES.problem("m1", "a chunkserver is refused", "restart it");
+        Problem onlyOnLeader = ProblemId.DISK_SPACE_LOW.problem("m1", "the disk is almost full", "make room");
+        leader.listen();
+
+        leader.cluster.problems().register(() -> List.of(common, onlyOnLeader));
+        witness.cluster.problems().register(() -> List.of(common));
+
+        awaitOnWitness(status -> assertThat(status.problems()).containsOnlyOnce(common, onlyOnLeader));
+    }
+
+    @Test
     void withoutTheStreamTheLeaderIsUnknownButItsDegradationCounts() throws Exception {
         voteWriteTime = Duration.ofSeconds(9);
         awaitOnWitness(status -> {
