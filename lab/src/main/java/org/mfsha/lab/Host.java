@@ -3,6 +3,7 @@ package org.mfsha.lab;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,11 +123,17 @@ public record Host(String lab, HostKind kind, String name, String address, Path 
 
     /** Returns the last lines of a file, or an empty list if the file does not exist. */
     static List<String> tail(Path file, int lines) throws IOException {
-        if (!Files.exists(file)) {
-            return List.of();
-        }
-        List<String> all =
-                Files.readString(file, StandardCharsets.ISO_8859_1).lines().toList();
+        String text = new String(readLog(file).orElse(new byte[0]), StandardCharsets.ISO_8859_1);
+        List<String> all = text.lines().toList();
         return all.subList(Math.max(0, all.size() - lines), all.size());
+    }
+
+    /** Returns empty if the file does not exist. An agent can delete the log of an earlier mfsmaster at any time. */
+    static Optional<byte[]> readLog(Path file) throws IOException {
+        try {
+            return Optional.of(Files.readAllBytes(file));
+        } catch (NoSuchFileException absent) {
+            return Optional.empty();
+        }
     }
 }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -536,7 +535,10 @@ public final class Lab implements AutoCloseable {
         for (Host host : allHosts()) {
             Path target = Files.createDirectories(directory.resolve(host.name()));
             for (Path log : host.logs()) {
-                Files.copy(log, target.resolve(log.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+                Optional<byte[]> content = Host.readLog(log);
+                if (content.isPresent()) {
+                    Files.write(target.resolve(log.getFileName()), content.get());
+                }
             }
         }
     }
