@@ -70,8 +70,13 @@ public record Link(Host host, String device, String bridge) {
         heal();
     }
 
+    /** Returns whether {@link #delay} has been called. */
+    public boolean isDelayed() {
+        return Files.exists(delayLog());
+    }
+
     private String port() {
-        return Files.exists(delayLog()) ? device + DELAYED_PORT : device;
+        return isDelayed() ? device + DELAYED_PORT : device;
     }
 
     private Path delayLog() {

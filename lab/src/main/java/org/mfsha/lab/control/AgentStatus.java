@@ -71,8 +71,12 @@ public record AgentStatus(
             List<String> degradations,
             String notReadyId) {}
 
-    /** A problem. Only its ID is stable, so a caller must not rely on the wording of the message. */
-    public record Problem(String id, String message) {}
+    /**
+     * A problem. A caller must not rely on the wording of the message.
+     *
+     * @param subject the name of the node that the problem concerns, if it concerns only one
+     */
+    public record Problem(String id, String subject, String message) {}
 
     /** Returns the messages of the problems with an ID. */
     public List<String> problems(String id) {
@@ -113,6 +117,18 @@ public record AgentStatus(
         return standby.hot() && !(awaitsSynchronous && standby.kind().equals("candidate"));
     }
 
+    /**
+     * Returns whether this leader reports that a standby lags, and waits only for another one. Such a standby is not
+     * ready while the load lasts (docs/reference/problems.md, {@code replication-lag}).
+     */
+    public boolean isOutpaced(Node standby) {
+        return !synchronous.isEmpty()
+                && !synchronous.contains(standby.name())
+                && problems.stream()
+                        .anyMatch(problem -> problem.id().equals("replication-lag")
+                                && problem.subject().equals(standby.name()));
+    }
+
     /** Returns the state of a node as seen by this agent, or empty if the node is unknown. */
     public Optional<Node> node(String name) {
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
@@ -123,7 +139,9 @@ public record AgentStatus(
         JsonFields recovery = fields.object("recovery");
         List<Problem> problems = fields.objects("problems").stream()
                 .map(problem -> new Problem(
-                        problem.text("id").orElse(""), problem.text("message").orElse("")))
+                        problem.text("id").orElse(""),
+                        problem.text("subject").orElse(""),
+                        problem.text("message").orElse("")))
                 .toList();
         List<String> problemIds = problems.stream().map(Problem::id).toList();
         return new AgentStatus(

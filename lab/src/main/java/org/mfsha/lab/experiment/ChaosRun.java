@@ -21,6 +21,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Keepalived;
 import org.mfsha.lab.Lab;
+import org.mfsha.lab.LabException;
 import org.mfsha.lab.PrivateNodeNetwork;
 import org.mfsha.lab.SurplusCopies;
 import org.mfsha.lab.control.AgentStatus;
@@ -112,7 +113,7 @@ final class ChaosRun implements AutoCloseable {
     }
 
     private RoundResult run(Round round, int number) throws IOException, InterruptedException, TimeoutException {
-        Topology topology = awaitSteadyState();
+        Topology topology = awaitStartOfRound();
         Instant startedAt = Instant.now();
         TimeUnit.MILLISECONDS.sleep(round.idleMillis()); // random, so that faults are not always back to back
         StringJoiner description = new StringJoiner("; next, ");
@@ -249,6 +250,15 @@ final class ChaosRun implements AutoCloseable {
             }
         }
         return hosts;
+    }
+
+    /** No fault is to blame for a timeout here, so it ends the run instead of counting as a round's violation. */
+    private Topology awaitStartOfRound() throws IOException, InterruptedException {
+        try {
+            return awaitSteadyState();
+        } catch (TimeoutException timeout) {
+            throw new LabException(timeout.getMessage() + describeAgentProblems(), timeout);
+        }
     }
 
     /** Waits for a steady state. The timeout allows both candidates to start from disk, one after the other. */

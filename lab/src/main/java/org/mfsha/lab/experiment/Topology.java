@@ -2,6 +2,7 @@ package org.mfsha.lab.experiment;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -12,6 +13,7 @@ import org.mfsha.lab.Host;
 import org.mfsha.lab.HostKind;
 import org.mfsha.lab.Lab;
 import org.mfsha.lab.LabException;
+import org.mfsha.lab.Link;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.control.AgentStatus;
 import org.mfsha.lab.system.Await;
@@ -44,9 +46,18 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
         UNRELATED_HOST
     }
 
-    /** Returns the topology according to the given leader's status. */
+    /** Returns the topology according to the given leader's status. The standby is a ready one, if there is any. */
     static Topology of(Lab lab, AgentStatus leader) {
-        return new Topology(lab, leader.node(), lab.otherCandidate(leader.node()), leader.epoch());
+        String standby = readyStandby(lab, leader).orElseGet(() -> lab.otherCandidate(leader.node()));
+        return new Topology(lab, leader.node(), standby, leader.epoch());
+    }
+
+    /** Prefers a standby without a delay, because the other one may be outpaced before a fault needs it. */
+    private static Optional<String> readyStandby(Lab lab, AgentStatus leader) {
+        return leader.nodes().stream()
+                .filter(node -> leader.isReady(node) && !node.name().equals(leader.node()))
+                .map(AgentStatus.Node::name)
+                .min(Comparator.comparing(name -> isDelayed(lab, name)));
     }
 
     /** Waits for a leader that a hot standby can replace. */
@@ -57,16 +68,14 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
                 timeout,
                 () -> lab.leader()
                         .filter(leader -> leader.leaseRemainingMillis() > 0)
-                        .flatMap(leader -> leader.nodes().stream()
-                                .filter(node ->
-                                        leader.isReady(node) && !node.name().equals(leader.node()))
-                                .findFirst()
-                                .map(standby -> new Topology(lab, leader.node(), standby.name(), leader.epoch()))));
+                        .filter(leader -> readyStandby(lab, leader).isPresent())
+                        .map(leader -> of(lab, leader)));
     }
 
     /**
      * Waits until the cluster has recovered: the leader is serving, every other candidate is a hot standby, and every
-     * chunkserver is connected. Plain MooseFS always has its master on the first candidate.
+     * chunkserver is connected. A candidate behind a delayed link may instead be {@linkplain AgentStatus#isOutpaced
+     * outpaced}. Plain MooseFS always has its master on the first candidate.
      */
     static Topology awaitSteadyState(Lab lab, Duration timeout)
             throws IOException, InterruptedException, TimeoutException {
@@ -79,7 +88,7 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
             }
             Optional<AgentStatus> leader = lab.leader()
                     .filter(status -> status.leaseRemainingMillis() > 0
-                            && status.nodes().stream().allMatch(node -> isHealthy(status, node)));
+                            && status.nodes().stream().allMatch(node -> isHealthy(lab, status, node)));
             return leader.isPresent()
                             // Check the host too: an agent whose guard was killed briefly still reports serving.
                             && ServingHosts.among(lab, List.of(leader.get().node()))
@@ -92,11 +101,17 @@ record Topology(Lab lab, String leader, String standby, long epoch) {
         });
     }
 
-    private static boolean isHealthy(AgentStatus leader, AgentStatus.Node node) {
+    private static boolean isHealthy(Lab lab, AgentStatus leader, AgentStatus.Node node) {
         return node.reachable()
                 && (leader.isReady(node)
+                        || (leader.isOutpaced(node) && isDelayed(lab, node.name()))
                         || node.kind().equals("witness")
                         || leader.node().equals(node.name()));
+    }
+
+    private static boolean isDelayed(Lab lab, String name) {
+        return lab.hosts().stream()
+                .anyMatch(host -> host.name().equals(name) && Link.of(host).isDelayed());
     }
 
     /** Queries each agent directly, because the leader detects a killed agent only after a delay. */
