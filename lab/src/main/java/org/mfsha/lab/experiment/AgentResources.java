@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -35,14 +36,17 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
          * method after about 200 calls, so the code of a takeover is still being compiled at the end of the test.
          */
         RESIDENT_KIB(16_384),
-        /** The resident memory outside the Java heap and the compiled code, such as stacks and native buffers. */
+        /**
+         * The anonymous memory outside the Java heap and the compiled code, such as stacks and native buffers.
+         * Unchanged pages of mapped files do not count, because the kernel drops and reloads them at any time.
+         */
         NATIVE_KIB(2048),
         /** The objects that survive a full garbage collection, without the {@link #EXPECTED_ROWS}. */
         LIVE_HEAP_KIB(256),
         /** Includes virtual threads. */
         THREADS(2),
         DESCRIPTORS(2),
-        /** The files in {@code DATA_PATH}, except for the archive, which keeps the history of 30 days on purpose. */
+        /** The files in {@code DATA_PATH}, except for the {@link #GROWING_DIRECTORIES}. */
         FILES(2);
 
         private final long tolerance;
@@ -62,14 +66,20 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
             "org.mfsha.moosefs.takeover.clients.SessionTracker$Session", 1_000,
             "org.mfsha.moosefs.takeover.commands.ChunkLockTracker$WriteEnd", 128);
 
+    /**
+     * The directories that grow on purpose. The archive keeps the metadata of 30 days. The other one gets a file for
+     * each takeover that has discarded changelog entries, which {@code mfsha history --lost} lists.
+     */
+    private static final Set<String> GROWING_DIRECTORIES = Set.of("archive", "lost");
+
     private static final Pattern HISTOGRAM_ROW =
             Pattern.compile("(?m)^ *\\d+: +(?<objects>\\d+) +(?<bytes>\\d+) +(?<class>\\S+)");
 
     private static final Pattern HEAP_ADDRESS = Pattern.compile("0x(\\p{XDigit}+)");
 
-    /** Matches a mapping in /proc/PID/smaps, up to its resident size (proc_pid_smaps(5)). */
-    private static final Pattern MAPPING =
-            Pattern.compile("(?ms)^(?<start>\\p{XDigit}+)-\\p{XDigit}+ (?<permissions>\\S+) .*?^Rss: +(?<kib>\\d+) kB");
+    /** Matches a mapping in /proc/PID/smaps, up to its anonymous memory (proc_pid_smaps(5)). */
+    private static final Pattern MAPPING = Pattern.compile(
+            "(?ms)^(?<start>\\p{XDigit}+)-\\p{XDigit}+ (?<permissions>\\S+) .*?^Anonymous: +(?<kib>\\d+) kB");
 
     /** The least number of measurements that {@link #growth} accepts. */
     static final int MIN_MEASUREMENTS = 4;
@@ -91,7 +101,7 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
             amounts.put(Kind.DESCRIPTORS, descriptors.count());
         }
-        amounts.put(Kind.FILES, (long) filesOutsideArchive(host.var("mfsha")).size());
+        amounts.put(Kind.FILES, (long) countedFiles(host.var("mfsha")).size());
         return new AgentResources(pid, amounts);
     }
 
@@ -150,7 +160,8 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
     }
 
     /**
-     * Adds up the mappings in smaps, except for the Java heap and the compiled code, which is writable and executable.
+     * Adds up the anonymous memory in smaps, except for the Java heap and the compiled code, which is writable and
+     * executable.
      *
      * @param heapInfo the output of jcmd's {@code GC.heap_info}, which has the limits of each generation
      */
@@ -187,13 +198,16 @@ record AgentResources(long pid, Map<Kind, Long> amounts) {
         return Commands.run(List.of(jcmd.toString(), "-J-XX:TieredStopAtLevel=1", Long.toString(pid), command));
     }
 
-    private static List<Path> filesOutsideArchive(Path dataPath) throws IOException {
+    private static List<Path> countedFiles(Path dataPath) throws IOException {
         List<Path> files = new ArrayList<>();
         Files.walkFileTree(dataPath, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+                if (GROWING_DIRECTORIES.contains(dataPath.relativize(directory).toString())) {
+                    return FileVisitResult.SKIP_SUBTREE;
+                }
                 files.add(directory);
-                return directory.endsWith("archive") ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+                return FileVisitResult.CONTINUE;
             }
 
             @Override

@@ -36,9 +36,6 @@ final class InvariantChecker {
             "Bad file descriptor",
             "DirectoryNotEmptyException");
 
-    /** mfsmakesnapshot reports this if the master changes between its queries (docs/reference/moosefs-defects.md). */
-    private static final String MASTER_CHANGED = "different master process id";
-
     /** The proxy may refuse requests as possibly resent in one of this many takeovers. */
     private static final int TAKEOVERS_PER_REFUSAL = 20;
 
@@ -104,8 +101,8 @@ final class InvariantChecker {
                 observation.startNanos(),
                 observation.missing(),
                 observation.lockViolations(),
-                observation.jobs().failures().stream()
-                        .filter(error -> !observation.refusals().contains(error) && !error.contains(MASTER_CHANGED))
+                observation.jobs().withoutInterruptedSnapshots().failures().stream()
+                        .filter(error -> !observation.refusals().contains(error))
                         .filter(error -> !(hadTakeover(observation) && RemoteJobs.isOvertakenAppend(error)))
                         .toList(),
                 lost -> isPermittedLoss(lost, observation));

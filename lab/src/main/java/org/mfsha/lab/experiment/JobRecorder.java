@@ -30,6 +30,15 @@ final class JobRecorder implements Consumer<Completion> {
                     .toList();
         }
 
+        /** Returns these records without each {@linkplain Completion#isInterruptedSnapshot interrupted snapshot}. */
+        Jobs withoutInterruptedSnapshots() {
+            return new Jobs(
+                    errors.stream()
+                            .filter(error -> !error.isInterruptedSnapshot())
+                            .toList(),
+                    slowestMillis);
+        }
+
         /** Returns the number of errors by the name of their errno. */
         Map<String, Long> errorsByErrno() {
             return TakeoverLog.byErrno(errors.stream().map(Completion::detail).toList());

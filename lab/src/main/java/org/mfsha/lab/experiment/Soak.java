@@ -23,6 +23,7 @@ import org.mfsha.lab.SmallSite;
 import org.mfsha.lab.experiment.AgentResources.Kind;
 import org.mfsha.lab.experiment.Topology.Role;
 import org.mfsha.lab.experiment.Violation.Rule;
+import org.mfsha.lab.load.Completion;
 import org.mfsha.lab.load.LoadStats;
 import org.mfsha.lab.load.ModelWorkload;
 import org.mfsha.lab.load.ModelWorkload.Report;
@@ -150,11 +151,14 @@ public final class Soak extends Experiment {
     private static RoundResult result(Event event, Report report, JobRecorder.Jobs jobs, List<String> incidents) {
         List<Violation> violations = new ArrayList<>();
         report.violations().forEach(wrong -> violations.add(new Violation(Rule.RESULTS_MATCH_MODEL, wrong.toString())));
-        jobs.errors().forEach(error -> violations.add(new Violation(Rule.NO_ERRORS, error.toString())));
+        for (Completion error : jobs.withoutInterruptedSnapshots().errors()) {
+            violations.add(new Violation(Rule.NO_ERRORS, error.toString()));
+        }
         incidents.forEach(incident -> violations.add(new Violation(Rule.NO_INCIDENTS, incident)));
         var none = LoadStats.NONE;
         return new RoundResult(List.of(event.name()), event.name(), none, none, none, List.of(), violations)
                 .with(report)
+                .with("errors", jobs.errors().size())
                 .with("worst_operation_ms", jobs.slowestMillis(""));
     }
 

@@ -25,6 +25,15 @@ public record Completion(FileOperation operation, long startNanos, long endNanos
         return endNanos - startNanos;
     }
 
+    /**
+     * Returns whether mfsmakesnapshot has failed because the master changed between its two queries ({@code
+     * tools_common.c} of MooseFS 4). It has then changed nothing. A restart of a plain mfsmaster causes this too. The
+     * tool has no exit status of its own for this error, so only its output identifies it.
+     */
+    public boolean isInterruptedSnapshot() {
+        return operation.kind() == FileOperation.Kind.SNAPSHOT && detail.contains("different master process id");
+    }
+
     /** Returns the operation and its error message. */
     public String message() {
         return operation + ": " + detail;

@@ -41,24 +41,27 @@ final class AgentResourcesTest {
     }
 
     @Test
-    void nativeMemoryOmitsTheHeapAndTheCompiledCode() {
+    void nativeMemoryOmitsTheHeapTheCompiledCodeAndUnchangedPagesOfFiles() {
         String smaps = """
                 ee000000-ef1ab000 rw-p 00000000 00:00 0
-                Rss:               17000 kB
+                Anonymous:         17000 kB
                 100000000-100001000 rw-p 00000000 00:00 0
                 Size:                  4 kB
-                Rss:                   4 kB
+                Anonymous:             4 kB
+                7e0000000000-7e0003000000 rw-p 00001000 fe:00 81    /usr/lib/mfsha/mfsha.aot
+                Rss:               43844 kB
+                Anonymous:            20 kB
                 7f0000000000-7f0001000000 rwxp 00000000 00:00 0
-                Rss:               10000 kB
+                Anonymous:         10000 kB
                 ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0    [vsyscall]
-                Rss:                   1 kB
+                Anonymous:             1 kB
                 """;
         String heap = """
                 DefNew   total 3072K, used 1048K [0x00000000ee000000, 0x00000000ee400000, 0x00000000ee400000)
                 Tenured  total 13996K, used 12981K [0x00000000ee400000, 0x00000000ef1ab000, 0x0000000100000000)
                 """;
 
-        assertThat(AgentResources.nativeKib(smaps, heap)).isEqualTo(4 + 1);
+        assertThat(AgentResources.nativeKib(smaps, heap)).isEqualTo(4 + 20 + 1);
     }
 
     @Test

@@ -35,6 +35,18 @@ class JobRecorderTest {
         assertThat(jobs.errorsByErrno()).isEqualTo(Map.of("EIO", 1L));
     }
 
+    @Test
+    void excusesASnapshotOnlyIfTheMasterChangedBetweenItsQueries() {
+        FileOperation snapshot = FileOperation.on(FileOperation.Kind.SNAPSHOT, "fsx/copy");
+        recorder.accept(new Completion(snapshot, 0, 1, Outcome.FAILED, "fsx/file: different master process id"));
+        recorder.accept(new Completion(snapshot, 0, 1, Outcome.FAILED, "Input/output error"));
+
+        Jobs jobs = recorder.take();
+        assertThat(jobs.errors()).hasSize(2);
+        assertThat(jobs.withoutInterruptedSnapshots().failures())
+                .containsExactly("SNAPSHOT fsx/copy: Input/output error");
+    }
+
     private void record(String path, long millis, Outcome outcome, String detail) {
         FileOperation unlink = FileOperation.on(FileOperation.Kind.UNLINK, path);
         recorder.accept(new Completion(unlink, 0, millis * 1_000_000, outcome, detail));

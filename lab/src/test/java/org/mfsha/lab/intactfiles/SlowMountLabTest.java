@@ -167,10 +167,8 @@ class SlowMountLabTest extends SharedClusterTests {
         }
     }
 
-    /** mfsmakesnapshot fails if the master changes between its queries (docs/reference/moosefs-defects.md). */
     private void record(Completion completion) {
-        if (completion.outcome() != Completion.Outcome.ACKNOWLEDGED
-                && !completion.detail().contains("different master process id")) {
+        if (completion.outcome() != Completion.Outcome.ACKNOWLEDGED && !completion.isInterruptedSnapshot()) {
             errors.add(completion.message());
         }
     }
