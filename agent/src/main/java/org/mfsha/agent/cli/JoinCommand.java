@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = "Set up this host as a node of an existing cluster. Reads the join token printed by `mfsha "
                 + "invite` on another node from standard input, for example: `ssh root@NODE mfsha invite | "
                 + "mfsha join`. A candidate also receives the MooseFS configuration files that it lacks, and its "
-                + "service moosefs-master is disabled. A chunkserver or metalogger on this host gets a short "
+                + "service moosefs-master is disabled. A chunkserver on this host gets a short "
                 + "reconnection delay. The agent is not started. If the command is interrupted, run it again.")
 final class JoinCommand extends BaseCommand {
     @Mixin

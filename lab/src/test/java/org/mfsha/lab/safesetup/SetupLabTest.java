@@ -138,7 +138,7 @@ class SetupLabTest {
         for (String name : hosts.names()) {
             shell(name, INSTALL_WRAPPERS);
         }
-        // A metalogger on the witness, and one at an address that belongs to no node.
+        // A metalogger on the witness, and a metalogger and a chunkserver at an address that belongs to no node.
         shell("w1", """
                 echo 'MASTER_RECONNECTION_DELAY = 7' >/etc/mfs/mfsmetalogger.cfg
                 mfsmetalogger start
@@ -146,6 +146,11 @@ class SetupLabTest {
                 install -d -o mfs /srv/logger
                 printf 'DATA_PATH = /srv/logger\\nBIND_HOST = 10.77.0.40\\n' >/srv/logger.cfg
                 mfsmetalogger -c /srv/logger.cfg start
+                install -d -o mfs /srv/store /srv/disk
+                echo /srv/disk >/srv/hdd.cfg
+                printf '%s\\n' 'DATA_PATH = /srv/store' 'HDD_CONF_FILENAME = /srv/hdd.cfg' \\
+                    'BIND_HOST = 10.77.0.40' 'CSSERV_LISTEN_PORT = 9522' >/srv/store.cfg
+                mfschunkserver -c /srv/store.cfg start
                 """);
         shell("m1", "touch /etc/mfs/mfshdd.cfg"); // A chunkserver that is stopped, and has no mfschunkserver.cfg.
 
@@ -163,14 +168,16 @@ class SetupLabTest {
         interrupt("w1", "after-enable");
         String output = shell("m1", INIT);
 
-        assertThat(output).contains("on m1: none", "on m2: none", "on w1: none", READY, "metaloggers on 10.77.0.40:");
+        assertThat(output).contains("on m1: none", "on m2: none", "on w1: none", READY, "chunkservers on 10.77.0.40:");
         for (String name : hosts.names()) {
             assertThat(shell(
                             name,
                             "grep -h '^MASTER_RECON\\|^METALOGGERS' /etc/mfs/mfschunkserver.cfg /etc/mfs/mfsha.cfg"))
                     .isEqualTo("MASTER_RECONNECTION_DELAY = 1\nMETALOGGERS = 10.77.0.21, 10.77.0.40");
         }
-        assertThat(shell("w1", "grep ^MASTER /etc/mfs/mfsmetalogger.cfg")).isEqualTo("MASTER_RECONNECTION_DELAY = 1");
+        assertThat(shell("w1", "grep ^MASTER /etc/mfs/mfsmetalogger.cfg"))
+                .as("a reload would stop the metalogger of a newer MooseFS, so its file is not changed")
+                .isEqualTo("MASTER_RECONNECTION_DELAY = 7");
         assertThat(shell("m2", "cat /run/calls")).containsOnlyOnce("mfschunkserver.cfg reload");
         shell("m1", printedEdit(output) + " && mfsha adopt");
         assertServes();

@@ -11,8 +11,8 @@ import org.mfsha.agent.status.ProblemId;
 import org.mfsha.moosefs.config.MasterConfigFile;
 
 /**
- * Checks that a chunkserver or metalogger on this host is configured to find a new leader, and to reconnect quickly.
- * The configuration on other hosts cannot be checked.
+ * Checks that a chunkserver or metalogger on this host is configured to find a new leader, and that a chunkserver
+ * reconnects quickly. The configuration on other hosts cannot be checked.
  *
  * @param cfg the configuration file of the chunkserver or metalogger
  * @param delay its {@code MASTER_RECONNECTION_DELAY} in seconds, if set
@@ -60,8 +60,11 @@ public record ChunkserverConfigCheck(
                 resolver.resolve(host),
                 virtualIp.map(VirtualIpConfig::address),
                 hasStableSourceAddress,
-                cfg.getFileName().toString().startsWith("mfschunkserver")
-                        && file.value(FSYNC_KEY).orElse("0").equals("0"));
+                isChunkserver(cfg) && file.value(FSYNC_KEY).orElse("0").equals("0"));
+    }
+
+    private static boolean isChunkserver(Path cfg) {
+        return cfg.getFileName().toString().startsWith("mfschunkserver");
     }
 
     @Override
@@ -72,7 +75,8 @@ public record ChunkserverConfigCheck(
     @Override
     public List<Problem> findings() {
         List<Problem> findings = new ArrayList<>();
-        String reload = cfg.getFileName().toString().replace(".cfg", "") + " reload";
+        // Since MooseFS 4.57.7, a reload stops a metalogger (docs/reference/moosefs-defects.md).
+        String apply = isChunkserver(cfg) ? "mfschunkserver reload" : "systemctl restart moosefs-metalogger";
         // The default host name, mfsmaster, has a separate check.
         if (virtualIp.isPresent()
                 && !resolved.equals(virtualIp)
@@ -83,23 +87,23 @@ public record ChunkserverConfigCheck(
                     "this service cannot find the leader",
                     "set MASTER_HOST to the virtual IP, or remove the line if "
                             + NameResolutionCheck.DEFAULT_MASTER_HOST + " resolves to the virtual IP, then run `"
-                            + reload + "`"));
+                            + apply + "`"));
         }
         String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
-        if (!seconds.equals("1")) {
+        if (isChunkserver(cfg) && !seconds.equals("1")) {
             findings.add(ProblemId.CONFIG_PROBLEM.local(
                     cfg + " has "
                             + (delay.isEmpty() ? "no " + DELAY_KEY + ", so the delay defaults to " : DELAY_KEY + " = ")
                             + seconds + " seconds",
                     "after a takeover this service takes up to that long to "
                             + "reconnect, and all writes wait for a chunkserver until then",
-                    "set " + DELAY_KEY + " = 1 on every chunkserver and metalogger, then run `" + reload + "`"));
+                    "set " + DELAY_KEY + " = 1 on every chunkserver, then run `" + apply + "`"));
         }
         if (skipsFsync) {
             findings.add(ProblemId.CHUNKSERVER_FSYNC.local(
                     cfg + " does not enable " + FSYNC_KEY,
                     "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
-                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + reload
+                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + apply
                             + "`"));
         }
         if (!hasStableSourceAddress) {

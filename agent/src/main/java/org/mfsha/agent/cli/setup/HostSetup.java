@@ -98,7 +98,7 @@ public final class HostSetup implements SetupHost {
         setup.planAdoption();
         setup.planConfiguration();
         setup.planAddresses();
-        setup.planDelays();
+        setup.planDelay();
         return setup;
     }
 
@@ -118,7 +118,7 @@ public final class HostSetup implements SetupHost {
         setup.planMasterUnit(); // This comes first, because the copied files could allow that unit to start.
         files.forEach(setup::planCopy);
         setup.planConfiguration();
-        setup.planDelays();
+        setup.planDelay();
         return setup;
     }
 
@@ -266,23 +266,29 @@ public final class HostSetup implements SetupHost {
         return new RealLeavingHost(file, config).hasMasterUnit();
     }
 
-    private void planDelays() throws IOException {
+    private void planDelay() throws IOException {
         if (!Programs.hasSystemd(file)) {
             return; // In a container, the services run elsewhere. The doctor reports their settings.
         }
-        for (ReconnectionDelay delay : ReconnectionDelay.find(config.master().cfg())) {
+        Optional<ReconnectionDelay> found =
+                ReconnectionDelay.find(config.master().cfg());
+        if (found.isPresent()) {
+            ReconnectionDelay delay = found.get();
             String path = delay.file().toString();
             boolean interrupted = log.subjects(SetupLog.Kind.DELAY).contains(path)
                     && !log.subjects(SetupLog.Kind.RELOADED).contains(path);
             if (interrupted || !delay.isSet()) {
-                plan("set " + ReconnectionDelay.SETTING + " in " + path + ", and reload " + delay.program(), () -> {
-                    if (Files.notExists(delay.file())) {
-                        log.addFile(delay.file(), ""); // The file is empty once the edit is undone.
-                    }
-                    log.add(SetupLog.Kind.DELAY, path);
-                    delay.set();
-                    log.add(SetupLog.Kind.RELOADED, path);
-                });
+                plan(
+                        "set " + ReconnectionDelay.SETTING + " in " + path + ", and reload "
+                                + ReconnectionDelay.PROGRAM,
+                        () -> {
+                            if (Files.notExists(delay.file())) {
+                                log.addFile(delay.file(), ""); // The file is empty once the edit is undone.
+                            }
+                            log.add(SetupLog.Kind.DELAY, path);
+                            delay.set();
+                            log.add(SetupLog.Kind.RELOADED, path);
+                        });
             }
         }
     }

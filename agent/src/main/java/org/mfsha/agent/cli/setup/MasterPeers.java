@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.mfsha.agent.config.Config;
 import org.mfsha.agent.config.Host;
 import org.mfsha.linux.net.TcpConnections;
-import org.mfsha.moosefs.config.MasterPorts;
 
 /** Lists the hosts that are connected to the unmanaged mfsmaster on this host. */
 final class MasterPeers {
@@ -18,22 +16,20 @@ final class MasterPeers {
     /** Returns the metaloggers that the agent's firewall would refuse. */
     static List<String> unlistedMetaloggers(Config config) throws IOException {
         return find(
-                Set.of(config.master().ports().metaloggers()),
+                config.master().ports().metaloggers(),
                 peer -> config.metadataReaders().stream().noneMatch(subnet -> subnet.contains(peer)));
     }
 
-    /** Returns the chunkservers and metaloggers that the setup does not change, because they are not on nodes. */
-    static List<String> outsideCluster(Config config) throws IOException {
-        MasterPorts ports = config.master().ports();
+    /** Returns the chunkservers that the setup does not change, because they are not on nodes. */
+    static List<String> chunkserversOutsideCluster(Config config) throws IOException {
         return find(
-                Set.of(ports.chunkservers(), ports.metaloggers()),
+                config.master().ports().chunkservers(),
                 peer -> !config.cluster().hasNodeAt(peer));
     }
 
-    private static List<String> find(Set<Integer> ports, Predicate<InetAddress> filter) throws IOException {
+    private static List<String> find(int port, Predicate<InetAddress> filter) throws IOException {
         return TcpConnections.established(
-                        Path.of("/proc/self"),
-                        each -> ports.contains(each.local().getPort()))
+                        Path.of("/proc/self"), each -> each.local().getPort() == port)
                 .stream()
                 .map(connection -> connection.remote().getAddress())
                 .distinct()

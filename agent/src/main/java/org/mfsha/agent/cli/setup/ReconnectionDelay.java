@@ -8,41 +8,36 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import org.mfsha.moosefs.config.MasterConfigFile;
 import org.mfsha.moosefs.files.DurableFile;
 import org.mfsha.moosefs.files.DurableFile.Content;
 
 /**
- * Makes a chunkserver or a metalogger reconnect to a new leader within a second. The edit keeps the previous setting as
- * a comment, so that it can be undone even if the operator has changed other lines since.
+ * Makes a chunkserver reconnect to a new leader within a second. The edit keeps the previous setting as a comment, so
+ * that it can be undone even if the operator has changed other lines since.
  *
- * @param file mfschunkserver.cfg or mfsmetalogger.cfg, which need not exist
+ * <p>A metalogger is never reloaded. Since MooseFS 4.57.7, it would silently stop following the master ({@code
+ * masterconn_reload} in mfsmetalogger, and {@code mainloop} in main.c).
+ *
+ * @param file mfschunkserver.cfg, which need not exist. For an undo, it can also be an mfsmetalogger.cfg that an
+ *     earlier release has edited
  */
 record ReconnectionDelay(Path file) {
+    static final String PROGRAM = "mfschunkserver";
     private static final String KEY = "MASTER_RECONNECTION_DELAY";
     static final String SETTING = KEY + " = 1";
     private static final String ADDED = "\n# Added by mfsha, to shorten the wait after a takeover:\n" + SETTING + "\n";
     private static final String DISABLED = "# Replaced by mfsha: ";
 
-    /** Returns the files of the services that are configured beside mfsmaster.cfg. */
-    static List<ReconnectionDelay> find(Path masterCfg) {
-        List<Path> files = new ArrayList<>();
-        Path chunkserver = masterCfg.resolveSibling("mfschunkserver.cfg");
-        Path metalogger = masterCfg.resolveSibling("mfsmetalogger.cfg");
-        if (Files.exists(chunkserver) || Files.exists(masterCfg.resolveSibling("mfshdd.cfg"))) {
-            files.add(chunkserver);
-        }
-        if (Files.exists(metalogger)) {
-            files.add(metalogger);
-        }
+    /** Returns the file of the chunkserver that is configured beside mfsmaster.cfg, if there is one. */
+    static Optional<ReconnectionDelay> find(Path masterCfg) {
+        Path file = masterCfg.resolveSibling(PROGRAM + ".cfg");
+        boolean hasChunkserver = Files.exists(file) || Files.exists(masterCfg.resolveSibling("mfshdd.cfg"));
         // Another tool maintains the target of a link. The doctor reports its setting.
-        return files.stream()
-                .filter(file -> !Files.isSymbolicLink(file))
-                .map(ReconnectionDelay::new)
-                .toList();
+        return hasChunkserver && !Files.isSymbolicLink(file)
+                ? Optional.of(new ReconnectionDelay(file))
+                : Optional.empty();
     }
 
     static String edited(String text) {
@@ -66,10 +61,6 @@ record ReconnectionDelay(Path file) {
 
     boolean isSet() throws IOException {
         return isSet(read());
-    }
-
-    String program() {
-        return file.getFileName().toString().replace(".cfg", "");
     }
 
     void set() throws IOException, InterruptedException {
@@ -102,8 +93,9 @@ record ReconnectionDelay(Path file) {
             });
             DurableFile.fsyncParent(file);
         }
-        if (Programs.succeeds(program(), "-c", file.toString(), "test")) { // It succeeds if the service is running.
-            Programs.run(program(), "-c", file.toString(), "reload");
+        // The command "test" succeeds if the service is running.
+        if (file.endsWith(PROGRAM + ".cfg") && Programs.succeeds(PROGRAM, "-c", file.toString(), "test")) {
+            Programs.run(PROGRAM, "-c", file.toString(), "reload");
         }
     }
 }

@@ -137,13 +137,12 @@ public final class SetupReport {
             }
             steps.add("Run `mfsha adopt` on this host. Until then, your mfsmaster serves, also after a reboot.");
         }
-        List<String> outside = MasterPeers.outsideCluster(config);
+        List<String> outside = MasterPeers.chunkserversOutsideCluster(config);
         if (!outside.isEmpty() || !first.awaitsAdoption()) {
-            steps.add("Set " + ReconnectionDelay.SETTING + " for the chunkservers and metaloggers "
+            steps.add("Set " + ReconnectionDelay.SETTING + " for the chunkservers "
                     + (outside.isEmpty() ? "that are not listed above" : "on " + String.join(", ", outside))
                     + ":\n  echo '" + ReconnectionDelay.SETTING
-                    + "' >>/etc/mfs/mfschunkserver.cfg && mfschunkserver reload"
-                    + "\nFor a metalogger, use mfsmetalogger in both places.");
+                    + "' >>/etc/mfs/mfschunkserver.cfg && mfschunkserver reload");
         }
         steps.add("Make your backup job copy " + config.local().dataPath().resolve("archive") + ". "
                 + config.master().dataPath() + " will not have the current metadata.\nSee "

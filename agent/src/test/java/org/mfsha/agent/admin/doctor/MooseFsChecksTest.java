@@ -219,6 +219,21 @@ final class MooseFsChecksTest {
         }
 
         @Test
+        void neverAdvisesToReloadMetalogger() {
+            var check = new ChunkserverConfigCheck(
+                    Path.of("/etc/mfs/mfsmetalogger.cfg"),
+                    Optional.empty(),
+                    "10.77.0.11",
+                    Optional.of(Inet4Address.ofLiteral("10.77.0.11")),
+                    Optional.of(VIRTUAL_IP),
+                    true,
+                    false);
+            assertThat(onlyFinding(check).message())
+                    .contains("MASTER_HOST = 10.77.0.11", "restart moosefs-metalogger")
+                    .doesNotContain("reload");
+        }
+
+        @Test
         void reportsDefaultReconnectionDelayAsTooLong() {
             var check = new ChunkserverConfigCheck(
                     Path.of("/etc/mfs/mfschunkserver.cfg"),
