@@ -186,7 +186,7 @@ final class ChaosRun implements AutoCloseable {
                             : InvariantChecker.violations(
                                     observation,
                                     replayMillis + coldStartMillis + keepalivedMillis + isolationMillis,
-                                    hasSharedLock(startedAt)));
+                                    hasSharedLock(round, startedAt)));
             takeovers += observation.leaderHistory().takeovers().size();
             if (!observation.refusals().isEmpty()) {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
@@ -224,10 +224,13 @@ final class ChaosRun implements AutoCloseable {
         }
     }
 
-    private boolean hasSharedLock(Instant since) throws IOException {
+    private boolean hasSharedLock(Round round, Instant since) throws IOException {
+        boolean cutsAllNodes =
+                round.faults().stream().anyMatch(planned -> planned.kind().cutsAllNodes());
         List<Host> metaloggers = lab.hosts(HostKind.METALOGGER);
         return !metaloggers.isEmpty()
-                && OrphanedLocks.hasSharedLock(metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1);
+                && OrphanedLocks.hasSharedLock(
+                        metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1, cutsAllNodes);
     }
 
     private String describe(List<PlannedFault> faults, Topology topology) throws IOException {

@@ -33,6 +33,7 @@ final class LockedService {
     private final Host node;
     private final Optional<String> bootId;
     private final Path mount;
+    private final Path file;
     private final Path log;
     private final LockingService.Running first;
     private final LockingService.Running second;
@@ -46,7 +47,7 @@ final class LockedService {
         this.first = LockingService.FLOCK.tryStart(node, directory).orElseThrow();
         LockingService.awaitRecorded(node, mount);
         Host client = lab.host("client2");
-        Path file = LockingService.FLOCK.fileIn(lab.mount(client.name()).resolve(directory.getFileName()));
+        this.file = LockingService.FLOCK.fileIn(lab.mount(client.name()).resolve(directory.getFileName()));
         this.log = Files.createTempFile(client.logDirectory(), "second-instance", ".log");
         List<String> command = List.of("sh", "-c", SECOND_INSTANCE, file.toString(), Long.toString(first.pid()));
         this.second = new LockingService.Running(
@@ -97,6 +98,9 @@ final class LockedService {
     /** Checks the rules, and stops both instances. Call this when all hosts are running again. */
     List<Violation> verifyAndStop() throws IOException, InterruptedException {
         boolean hasRebooted = !node.bootId().equals(bootId);
+        if (hasRebooted) {
+            Files.createDirectories(file.getParent()); // A power cut of all nodes can lose its creation.
+        }
         String output = Await.lastValue(
                 hasRebooted ? TIMEOUT : Duration.ZERO, () -> Files.readString(log), text -> text.contains("moved"));
         stop();

@@ -56,9 +56,12 @@ final class OrphanedLocks {
 
     /**
      * Returns whether a lock was held during a snapshot, then during a takeover, and until the recovery proxy stopped
-     * waiting for its owner. The parameters are those of {@link #inodes}.
+     * waiting for its owner. The first two parameters are those of {@link #inodes}.
+     *
+     * @param mayHaveLostEnd whether the takeover may have lost the end of a write. Nobody then asks for that lock
+     *     again, so a snapshot after the takeover counts too
      */
-    static boolean hasSharedLock(Path directory, long sinceEpochSeconds) throws IOException {
+    static boolean hasSharedLock(Path directory, long sinceEpochSeconds, boolean mayHaveLostEnd) throws IOException {
         Map<Long, Matcher> locks = new HashMap<>();
         long snapshot = 0;
         long snapshotBeforeTakeover = 0;
@@ -68,7 +71,7 @@ final class OrphanedLocks {
             } else if (entry.group("released") != null) {
                 Matcher lock = locks.remove(number(entry, "released"));
                 if (lock != null
-                        && number(lock, "version") < snapshotBeforeTakeover
+                        && number(lock, "version") < (mayHaveLostEnd ? snapshot : snapshotBeforeTakeover)
                         && number(entry, "time") - number(lock, "time") >= InheritedState.MAX_WRITE_SECONDS) {
                     return true;
                 }

@@ -34,16 +34,17 @@ class OrphanedLocksTest {
     }
 
     @Test
-    void lockIsSharedOnlyIfTheSnapshotPrecedesTheTakeover(@TempDir Path directory) throws IOException {
+    void lockIsSharedOnlyIfTheSnapshotPrecedesTheTakeoverOrTheEndMayBeLost(@TempDir Path directory) throws IOException {
         String log = "1: 1000|WRITE(2,0,1,1):12\n2: 1001|%s\n3: 1002|%s\n4: %d|UNLOCK(12)\n";
         String snapshot = "SNAPSHOT(58,44,copy,0,72,0,[0],18):7726,0,0,0,0,9";
         Path file = directory.resolve("changelog_ml.0.mfs");
 
         Files.writeString(file, log.formatted(snapshot, "SESDISCONNECTED(3)", 1083));
-        assertThat(OrphanedLocks.hasSharedLock(directory, 1000)).isTrue();
+        assertThat(OrphanedLocks.hasSharedLock(directory, 1000, false)).isTrue();
         Files.writeString(file, log.formatted("SESDISCONNECTED(3)", snapshot, 1083));
-        assertThat(OrphanedLocks.hasSharedLock(directory, 1000)).isFalse();
+        assertThat(OrphanedLocks.hasSharedLock(directory, 1000, false)).isFalse();
+        assertThat(OrphanedLocks.hasSharedLock(directory, 1000, true)).isTrue();
         Files.writeString(file, log.formatted(snapshot, "SESDISCONNECTED(3)", 1005));
-        assertThat(OrphanedLocks.hasSharedLock(directory, 1000)).isFalse();
+        assertThat(OrphanedLocks.hasSharedLock(directory, 1000, false)).isFalse();
     }
 }
