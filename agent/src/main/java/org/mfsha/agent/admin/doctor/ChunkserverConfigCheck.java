@@ -75,8 +75,6 @@ public record ChunkserverConfigCheck(
     @Override
     public List<Problem> findings() {
         List<Problem> findings = new ArrayList<>();
-        // Since MooseFS 4.57.7, a reload stops a metalogger (docs/reference/moosefs-defects.md).
-        String apply = isChunkserver(cfg) ? "mfschunkserver reload" : "systemctl restart moosefs-metalogger";
         // The default host name, mfsmaster, has a separate check.
         if (virtualIp.isPresent()
                 && !resolved.equals(virtualIp)
@@ -85,9 +83,11 @@ public record ChunkserverConfigCheck(
                     cfg + " has MASTER_HOST = " + host + ", which does not resolve to the virtual IP "
                             + virtualIp.get().getHostAddress(),
                     "this service cannot find the leader",
+                    // Since MooseFS 4.57.7, a reload that drops the connection to the master can leave the service
+                    // waiting forever (docs/reference/moosefs-defects.md).
                     "set MASTER_HOST to the virtual IP, or remove the line if "
-                            + NameResolutionCheck.DEFAULT_MASTER_HOST + " resolves to the virtual IP, then run `"
-                            + apply + "`"));
+                            + NameResolutionCheck.DEFAULT_MASTER_HOST
+                            + " resolves to the virtual IP, then restart the service"));
         }
         String seconds = delay.orElse(DEFAULT_DELAY_SECONDS);
         if (isChunkserver(cfg) && !seconds.equals("1")) {
@@ -97,14 +97,14 @@ public record ChunkserverConfigCheck(
                             + seconds + " seconds",
                     "after a takeover this service takes up to that long to "
                             + "reconnect, and all writes wait for a chunkserver until then",
-                    "set " + DELAY_KEY + " = 1 on every chunkserver, then run `" + apply + "`"));
+                    "set " + DELAY_KEY + " = 1 on every chunkserver, then run `mfschunkserver reload`"));
         }
         if (skipsFsync) {
             findings.add(ProblemId.CHUNKSERVER_FSYNC.local(
                     cfg + " does not enable " + FSYNC_KEY,
                     "if all chunkservers lose power together, data from the last 30 s is lost, even after an fsync",
-                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run `" + apply
-                            + "`"));
+                    "unless they have a UPS, set " + FSYNC_KEY + " = 1 on every chunkserver, then run "
+                            + "`mfschunkserver reload`"));
         }
         if (!hasStableSourceAddress) {
             findings.add(ProblemId.CONFIG_ERROR.local(

@@ -198,7 +198,7 @@ final class MooseFsChecksTest {
                     true,
                     false);
             assertThat(onlyFinding(check).severity()).isEqualTo(Severity.CRITICAL);
-            assertThat(onlyFinding(check).message()).contains("MASTER_HOST = 10.77.0.11", "mfschunkserver reload");
+            assertThat(onlyFinding(check).message()).contains("MASTER_HOST = 10.77.0.11", "restart the service");
         }
 
         @ParameterizedTest
@@ -229,7 +229,7 @@ final class MooseFsChecksTest {
                     true,
                     false);
             assertThat(onlyFinding(check).message())
-                    .contains("MASTER_HOST = 10.77.0.11", "restart moosefs-metalogger")
+                    .contains("MASTER_HOST = 10.77.0.11", "restart the service")
                     .doesNotContain("reload");
         }
 
