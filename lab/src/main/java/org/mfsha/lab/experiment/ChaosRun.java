@@ -192,7 +192,7 @@ final class ChaosRun implements AutoCloseable {
                 InvariantChecker.checkRefusals(++roundsWithRefusals, takeovers).ifPresent(violations::add);
             }
             for (LockedService each : locked) {
-                violations.addAll(each.verifyAndStop());
+                violations.addAll(each.verifyAndStop(cutsAllNodes(round)));
             }
             descriptors
                     .verify()
@@ -224,13 +224,15 @@ final class ChaosRun implements AutoCloseable {
         }
     }
 
+    private static boolean cutsAllNodes(Round round) {
+        return round.faults().stream().anyMatch(planned -> planned.kind().cutsAllNodes());
+    }
+
     private boolean hasSharedLock(Round round, Instant since) throws IOException {
-        boolean cutsAllNodes =
-                round.faults().stream().anyMatch(planned -> planned.kind().cutsAllNodes());
         List<Host> metaloggers = lab.hosts(HostKind.METALOGGER);
         return !metaloggers.isEmpty()
                 && OrphanedLocks.hasSharedLock(
-                        metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1, cutsAllNodes);
+                        metaloggers.getFirst().var("mfs"), since.getEpochSecond() - 1, cutsAllNodes(round));
     }
 
     private String describe(List<PlannedFault> faults, Topology topology) throws IOException {

@@ -95,11 +95,15 @@ final class LockedService {
                 other.logDirectory().resolve("commands.log"));
     }
 
-    /** Checks the rules, and stops both instances. Call this when all hosts are running again. */
-    List<Violation> verifyAndStop() throws IOException, InterruptedException {
+    /**
+     * Checks the rules, and stops both instances. Call this when all hosts are running again.
+     *
+     * @param mayHaveLostFile whether a power cut of all nodes may have undone the creation of the lock's directory
+     */
+    List<Violation> verifyAndStop(boolean mayHaveLostFile) throws IOException, InterruptedException {
         boolean hasRebooted = !node.bootId().equals(bootId);
-        if (hasRebooted) {
-            Files.createDirectories(file.getParent()); // A power cut of all nodes can lose its creation.
+        if (mayHaveLostFile) {
+            Files.createDirectories(file.getParent());
         }
         String output = Await.lastValue(
                 hasRebooted ? TIMEOUT : Duration.ZERO, () -> Files.readString(log), text -> text.contains("moved"));
