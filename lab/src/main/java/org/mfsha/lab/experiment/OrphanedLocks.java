@@ -58,7 +58,7 @@ final class OrphanedLocks {
      * Returns whether a lock was held during a snapshot, then during a takeover, and until the recovery proxy stopped
      * waiting for its owner. The first two parameters are those of {@link #inodes}.
      *
-     * @param mayHaveLostEnd whether the takeover may have lost the end of a write. Nobody then asks for that lock
+     * @param mayHaveLostEnd whether the takeover may have lost the end of a write. No mount then asks for that lock
      *     again, so a snapshot after the takeover counts too
      */
     static boolean hasSharedLock(Path directory, long sinceEpochSeconds, boolean mayHaveLostEnd) throws IOException {
