@@ -27,7 +27,7 @@
 
   <properties>
     <!-- The only place that states the version; see docs/internals/releasing.md. -->
-    <revision>0.7.0</revision>
+    <revision>0.8.0-SNAPSHOT</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
