@@ -15,7 +15,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * Pauses the worker threads of a load between two iterations, so that the file system can be verified while it is idle.
  */
 final class LoadBarrier {
-    private final ReentrantLock lock = new ReentrantLock(true);
+    // Not fair: on a busy machine, each worker would wait until all workers ahead of it have been scheduled, and that
+    // wait would count as a stall of the file system.
+    private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private boolean closed;
     private final Set<Thread> active = new LinkedHashSet<>();
