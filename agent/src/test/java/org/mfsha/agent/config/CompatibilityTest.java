@@ -43,9 +43,10 @@ import org.mfsha.moosefs.files.DurableFile;
 
 /**
  * Checks the promises of docs/reference/compatibility.md against the data in {@code
- * src/test/resources/previous-release}. Only a release replaces that data: start a lab, write a file, apply new
- * exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the files
- * that this does not produce with the classes that read them here.
+ * src/test/resources/previous-release}. Only a release replaces that data. Start a lab with {@code --layout PAIR}, and
+ * set {@code MFSHA_LAB_HOME=/var/tmp/lab}, because the changelog contains the paths of the mounts. Write a file, apply
+ * new exports, switch over twice, verify m2, put it into maintenance mode, and save the same files from m2. Write the
+ * files that this does not produce with the classes that read them here.
  */
 final class CompatibilityTest {
     private final Path release = Path.of(System.getProperty("mfsha.root"), "agent/src/test/resources/previous-release");
@@ -96,8 +97,18 @@ final class CompatibilityTest {
                 .isNotEmpty();
 
         Catalogue catalogue = Catalogue.ofNode(data);
-        assertThat(catalogue.problems()).isEmpty();
         assertThat(catalogue.unarchivedReplicas()).isPositive();
+        assertRestorable(catalogue);
+    }
+
+    /** A site may need a backup of any age, so no release replaces this one. */
+    @Test
+    void readsOldestArchive() throws IOException {
+        assertRestorable(Catalogue.ofCopy(release.resolve("oldest-archive")));
+    }
+
+    private static void assertRestorable(Catalogue catalogue) throws IOException {
+        assertThat(catalogue.problems()).isEmpty();
         assertThat(catalogue.archived()).isNotEmpty();
         assertThat(catalogue.timelineEndingAt(Optional.empty()).restorableRanges())
                 .isNotEmpty();

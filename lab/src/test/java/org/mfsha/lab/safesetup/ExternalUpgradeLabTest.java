@@ -58,7 +58,7 @@ class ExternalUpgradeLabTest {
     }
 
     private static LabSpec specWithBothReleases(Path directory) throws Exception {
-        Commands.run("dpkg-deb", "--extract", PackageFile.previousRelease().toString(), directory.toString());
+        Commands.run("dpkg-deb", "--extract", PackageFile.incompatibleRelease().toString(), directory.toString());
         LabSpec spec = Cluster.spec().withHosts(2, 0, 1, 1);
         Path launcher = Files.writeString(
                 directory.resolve("mfsha"),

@@ -32,11 +32,20 @@ final class PackageFile {
         return find(directory(), suffix).isPresent();
     }
 
-    /** Returns the Debian package that {@code scripts/previous-release} has built. */
+    /** Returns the Debian package of the previous release, which {@code scripts/previous-release} has built. */
     static Path previousRelease() throws IOException {
-        return find(directory().resolveSibling("previous-release"), ".deb")
+        return earlierRelease("previous-release");
+    }
+
+    /** Like {@link #previousRelease}, for the last release whose agents cannot form a cluster with the current ones. */
+    static Path incompatibleRelease() throws IOException {
+        return earlierRelease("incompatible-release");
+    }
+
+    private static Path earlierRelease(String name) throws IOException {
+        return find(directory().resolveSibling(name), ".deb")
                 .orElseThrow(() -> new IOException(
-                        "the previous release is missing: run `make test-all ONLY=ReleaseUpgradeLabTest`"));
+                        "build/" + name + " has no package: run `make test-all ONLY=ReleaseUpgradeLabTest`"));
     }
 
     private static Optional<Path> find(Path directory, String suffix) throws IOException {

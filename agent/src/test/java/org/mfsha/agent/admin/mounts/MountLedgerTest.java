@@ -2,6 +2,8 @@ package org.mfsha.agent.admin.mounts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -11,6 +13,7 @@ import org.mfsha.agent.control.Caller;
 import org.mfsha.agent.control.ControlServer;
 import org.mfsha.agent.control.Wire;
 import org.mfsha.agent.status.RecordJson;
+import org.mfsha.moosefs.files.DurableFile;
 
 final class MountLedgerTest {
     private final MountLedger running = MountLedger.empty("first").withCurrent(List.of(mount(1), mount(2)));
@@ -28,6 +31,17 @@ final class MountLedgerTest {
     void rebootEndsAllMounts() {
         assertThat(running.inBoot("second"))
                 .isEqualTo(new MountLedger("second", List.of(), List.of(mount(1), mount(2))));
+    }
+
+    /** A host is often rebooted directly after an upgrade. */
+    @Test
+    void rebootEndsTheMountsThatThePreviousReleaseHasRecorded() throws IOException {
+        Path file = Path.of(
+                System.getProperty("mfsha.root"), "agent/src/test/resources/previous-release/data/local-mounts");
+        MountLedger stored = RecordJson.parse(
+                MountLedger.class, String.join("", DurableFile.read(file).orElseThrow()));
+
+        assertThat(stored.inBoot("second").former()).extracting(Mount::address).containsExactly("10.77.0.12");
     }
 
     @Test
