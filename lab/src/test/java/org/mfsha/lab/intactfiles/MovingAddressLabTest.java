@@ -116,22 +116,34 @@ class MovingAddressLabTest {
         moveLeaderTo("m1");
 
         assertThat(wrongFiles("new")).isEmpty();
-        cluster.awaitProblem("m3", PROBLEM, "m1", "CSSERV_LISTEN_HOST = *", "restart");
-        AgentStatus status = cluster.leader();
-        assertThat(status.problems(PROBLEM)).hasSize(1);
-        assertThat(status.problems("chunkservers-disconnected")).isEmpty();
-        assertThat(cluster.mfsha("m1", "status").output()).contains("CRITICAL [" + PROBLEM + "]");
+        assertRefusalIsReported();
         Path file = lab.host("m1").etc(configuration);
         assertThat(cluster.mfsha("m1", "doctor").output())
                 .containsIgnoringWhitespaces(
                         file + ":" + Files.readAllLines(file).size() + ": CSSERV_LISTEN_HOST is a virtual IP");
 
-        restartChunkserver(configuration, "CSSERV_LISTEN_HOST = *");
+        killChunkserver(configuration);
+        startChunkserver(configuration, "CSSERV_LISTEN_HOST = *");
         lab.awaitChunkserverDisks(chunkservers, Cluster.TIMEOUT);
         assertThat(wrongFiles("new")).isEmpty();
         assertThat(StoredChunk.findDefects(lab, List.of("files"), Cluster.TIMEOUT))
                 .isEmpty();
         cluster.awaitNoProblem("m1", PROBLEM);
+    }
+
+    /**
+     * Awaits each report by itself. The previous leader's report ends after the switchover, and the new leader's begins
+     * only with the chunkserver's next attempt, so the problem can be missing in between.
+     */
+    private void assertRefusalIsReported() throws Exception {
+        cluster.awaitProblem("m3", PROBLEM, "m1", "CSSERV_LISTEN_HOST = *", "restart");
+        AgentStatus status = cluster.awaitStatus("m1", "the refusal", each -> each.hasProblem(PROBLEM));
+        assertThat(status.problems(PROBLEM)).hasSize(1);
+        assertThat(status.problems("chunkservers-disconnected")).isEmpty();
+        String line = "CRITICAL [" + PROBLEM + "]";
+        assertThat(Await.lastValue(
+                        Cluster.TIMEOUT, () -> cluster.mfsha("m1", "status").output(), text -> text.contains(line)))
+                .contains(line);
     }
 
     private void moveLeaderTo(String node) throws Exception {
@@ -147,19 +159,24 @@ class MovingAddressLabTest {
                 .toList();
     }
 
+    /** Restarts a chunkserver that is connected. */
     private void restartChunkserver(String configuration, String setting) throws Exception {
-        Path file = lab.host("m1").etc(configuration);
         int before = connected().size();
-        boolean wasRefused = cluster.leader().hasProblem(PROBLEM);
-        // This command waits until the process has released its lock, which the next one needs.
-        String program = MooseFs.selected().program("mfschunkserver").toString();
-        assertThat(cluster.on("m1", program, "-c", file.toString(), "kill").exit())
-                .isZero();
+        killChunkserver(configuration);
         Await.until(
-                "the end of its connection",
-                Cluster.TIMEOUT,
-                () -> wasRefused || connected().size() < before);
-        Files.writeString(file, setting + "\n", StandardOpenOption.APPEND);
+                "the end of its connection", Cluster.TIMEOUT, () -> connected().size() < before);
+        startChunkserver(configuration, setting);
+    }
+
+    /** This command waits until the process has released its lock, which the next one needs. */
+    private void killChunkserver(String configuration) throws Exception {
+        String program = MooseFs.selected().program("mfschunkserver").toString();
+        String file = lab.host("m1").etc(configuration).toString();
+        assertThat(cluster.on("m1", program, "-c", file, "kill").exit()).isZero();
+    }
+
+    private void startChunkserver(String configuration, String setting) throws Exception {
+        Files.writeString(lab.host("m1").etc(configuration), setting + "\n", StandardOpenOption.APPEND);
         lab.start("m1");
     }
 
