@@ -36,6 +36,7 @@ import org.mfsha.agent.serving.connections.IsolationWatch;
 import org.mfsha.agent.serving.connections.LateAnnouncements;
 import org.mfsha.agent.serving.connections.MasterSessions;
 import org.mfsha.agent.serving.connections.MountMonitor;
+import org.mfsha.agent.serving.connections.UnmountedSessions;
 import org.mfsha.agent.serving.health.HangDetector;
 import org.mfsha.agent.serving.health.HealthCheck;
 import org.mfsha.agent.serving.health.LostReplies;
@@ -235,9 +236,12 @@ public final class ActiveMaster implements RevertedChunkReporter.Leader, AutoClo
         Interposer interposer = master().interposer();
         var wakeup = new ChunkserverWakeup(connections, context.chunkservers());
         LeaderTask replies = LeaderTask.every(LostReplies.INTERVAL, this::reportLostReplies);
+        var unmounted = new UnmountedSessions(
+                recovery.unmountedSessions(), session -> sessions().remove(session));
         List<Entry> tasks = new ArrayList<>(chunks.entries(interposer, recovery.pacing()));
         tasks.addAll(List.of(
                 new Entry("mount-monitor", Kind.VIRTUAL, mounts),
+                new Entry("unmounted-sessions", Kind.VIRTUAL, unmounted),
                 new Entry("host-names", Kind.BACKGROUND, hostNames),
                 new Entry("announce-again", Kind.VIRTUAL, announcements),
                 new Entry("changelog-tailer", Kind.ESSENTIAL, tailer),

@@ -23,7 +23,7 @@ import org.mfsha.lab.system.Await;
 
 /**
  * Tests appends and truncations in a file whose mount misses a takeover. The tests that expect a report of no loss run
- * first: a crash revives the session of a recent unmount, whose reservations then stay unknown.
+ * first: a crash revives the session of a recent unmount, whose reservations are unknown until it is removed.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("moosefs")

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.mfsha.lab.ProcessSelector;
 import org.mfsha.lab.fixture.Cluster;
 import org.mfsha.lab.system.Await;
+import org.mfsha.moosefs.wire.MasterProbe;
 
 /** Tests that a mount which is gone neither blocks the other mounts nor causes false warnings. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -86,6 +87,7 @@ class LostClientLabTest extends RecoveryTests {
     void mountThatIsUnmountedJustBeforeACrashIsNotReported() throws Exception {
         awaitRecovery();
         cluster.lab().awaitSynchronous(Cluster.TIMEOUT);
+        int sessions = countSessions();
         try (FileChannel log = FileChannel.open(first.resolve("shared.log"), CREATE, APPEND)) {
             long disconnections = countEntries("|SESDISCONNECTED(");
             try (var automount = cluster.lab().mountTemporarily("client2")) {
@@ -97,6 +99,15 @@ class LostClientLabTest extends RecoveryTests {
             appendAndAssertNoWarning(log, "a crash");
         }
         assertThat(second.resolve("shared.log")).hasContent("01");
+        // Otherwise a leader that has not seen the unmount would wait for that session.
+        Await.until("the removal of its session", Cluster.TIMEOUT, () -> countSessions() == sessions);
+    }
+
+    private int countSessions() throws IOException, InterruptedException {
+        return cluster.lab()
+                .queryMaster(Cluster.TIMEOUT, MasterProbe::sessions)
+                .sessions()
+                .size();
     }
 
     @Test

@@ -93,10 +93,8 @@ public final class MasterSessions {
      * @return false if the session is still connected
      */
     public boolean remove(Session session, String evidence) throws IOException {
-        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
-            if (!master.removeSession(session.id())) {
-                return false;
-            }
+        if (!remove(session.id())) {
+            return false;
         }
         recovery.mountEnded(session.id());
         LOG.log(
@@ -107,6 +105,13 @@ public final class MasterSessions {
                 session.mountPoint(),
                 evidence);
         return true;
+    }
+
+    /** Only sends the request; see {@link MasterProbe#removeSession}. */
+    public boolean remove(long session) throws IOException {
+        try (MasterProbe master = endpoint.probeMaster(REQUEST_TIMEOUT)) {
+            return master.removeSession(session);
+        }
     }
 
     /** Ends the remaining waits for a host that is off, given its dotted IPv4 addresses. */

@@ -260,6 +260,11 @@ public final class Recovery implements AutoCloseable {
                 peers.awaitedChunkservers().size(), peers.lostHost(), writeTimeout, replicationTimeout);
     }
 
+    /** Returns the sessions that were unmounted before the takeover, but still exist. Valid after {@link #start}. */
+    public Set<Long> unmountedSessions() {
+        return mounts.unmounted();
+    }
+
     /** Stops waiting for a mount that has ended; see {@link RecoveryPolicy#mountEnded}. Valid after {@link #start}. */
     public void mountEnded(long session) {
         running.flatMap(Running::loop).ifPresent(loop -> loop.mountEnded(session));
