@@ -20,9 +20,10 @@ import org.mfsha.lab.system.Await;
  */
 @Tag("long")
 @RequiresLab
-@Timeout(900)
+@Timeout(1800) // Each of the nine installations builds the AOT cache, which takes a minute on a busy machine.
 class RollingUpgradeLabTest extends UpgradeTests {
     private static final GuideDocument UPGRADE = GuideDocument.page("upgrade");
+    private static final GuideDocument SETUP = GuideDocument.quickStartWithWitness("docs/guide/setup.md");
     private static final String CHAPTER = "Upgrade mfsha";
 
     @Override
@@ -32,6 +33,8 @@ class RollingUpgradeLabTest extends UpgradeTests {
 
     @Test
     void upgradesAndDowngradesNodeByNodeWithoutLossOrErrors() throws Exception {
+        // Otherwise the doctor would recommend this setting at the end.
+        run(SETUP, SETUP.section("Enable fsync on the chunkservers").getFirst().steps(Hosts.NAMES));
         long start = System.nanoTime();
         String previous = runningVersion("m1");
         assertProtectedBy("m1", 1);
